@@ -23,14 +23,17 @@ function newKey(keyId: string, excludeFromOidcDiscovery = false) {
 
 async function startSigner() {
   const first = newKey("first");
-  const signer = { keys: [first], current: first, header: {}, seconds: 7_200 };
+  const signer = { keys: [first], current: first, header: {}, seconds: 7_200, fetches: 0 };
   const directory = mkdtempSync(join(tmpdir(), "signer-"));
   const address = `unix:${join(directory, "socket")}`;
   const listener = await createGrpcServer(silentTelemetry).listen(
     { address, tls: undefined, maxRequestBytes: 65_536 },
     [
       unary(ExternalJWTSigner.Metadata, async () => ({ maxTokenExpirationSeconds: signer.seconds })),
-      unary(ExternalJWTSigner.FetchKeys, async () => ({ keys: signer.keys, refreshHintSeconds: 60 })),
+      unary(ExternalJWTSigner.FetchKeys, async () => {
+        signer.fetches++;
+        return { keys: signer.keys, refreshHintSeconds: 60 };
+      }),
       unary(ExternalJWTSigner.Sign, async (request) => {
         const fields = { alg: "ES256", typ: "JWT", kid: signer.current.keyId, ...signer.header };
         const header = Buffer.from(JSON.stringify(fields)).toString("base64url");
@@ -50,7 +53,13 @@ async function startSigner() {
     await listener.close(0);
     rmSync(directory, { recursive: true });
   });
-  const parts = { channel, scope, logger: telemetry.logger, parse: (pem: string) => createJwtKeys(undefined, [pem]) };
+  const parts = {
+    channel,
+    clock,
+    scope,
+    logger: telemetry.logger,
+    parse: (pem: string) => createJwtKeys(undefined, [pem]),
+  };
   const connect = (tokenSecondsMax = 2 ** 32) => connectSigner(parts, { issuers: ["cluster"], tokenSecondsMax });
   return { signer, clock, connect };
 }
@@ -71,6 +80,20 @@ it("an external signer signs tokens, and every server follows the rotation of it
   await clock.advance(60_000);
   await vi.waitFor(async () => expect(await other.verify(oldToken)).toBeUndefined(), { timeout: 30_000 });
   expect(await other.verify("not a token")).toBeUndefined();
+});
+
+it("tokens with unknown keys cause at most one fetch a second", async () => {
+  const { signer, clock, connect } = await startSigner();
+  const { tokenKeys } = await connect();
+  const present = (kid: string) =>
+    tokenKeys.verify(
+      [{ kid }, claims, {}].map((part) => Buffer.from(JSON.stringify(part)).toString("base64url")).join("."),
+    );
+  for (const kid of ["a", "b", "c"]) await present(kid);
+  expect(signer.fetches).toBe(2);
+  await clock.advance(1_000);
+  await present("d");
+  expect(signer.fetches).toBe(3);
 });
 
 it("a token is not handed out with a wrong header, a wrong signature or an unpublished key", async () => {
@@ -98,6 +121,14 @@ it("the API server accepts a token that the signer has signed", async () => {
   const codeWith = async (bearer: string) =>
     (await test.send({ path: "/api", user: null, headers: { authorization: `Bearer ${bearer}` } })).code;
   expect([await codeWith(token), await codeWith(token.slice(0, -4))]).toEqual([200, 401]);
+});
+
+it("a Secret that gets no token is created with a warning", async () => {
+  const test = await startWith({ flags: ["--service-account-signing-endpoint=/signer.sock"] });
+  const metadata = { name: "s", annotations: { "kubernetes.io/service-account.name": "default" } };
+  const body = { metadata, type: "kubernetes.io/service-account-token" };
+  const { code, headers } = await test.send({ method: "POST", path: "/api/v1/namespaces/default/secrets", body });
+  expect([code, String(headers["warning"])]).toEqual([201, expect.stringContaining("this Secret gets no token")]);
 });
 
 it("the signer limits the lifetime of tokens", async () => {

@@ -180,3 +180,5 @@ export const signerTimeoutMs = 10_000;
 /** The pause after a failed call for its keys or metadata, and how many such calls the server makes before it fails to start. */
 export const signerRetryMs = 1_000;
 export const signerStartAttemptsMax = 60;
+/** Minimum interval between the fetches of its keys that tokens with an unknown key cause. */
+export const signerKeysEveryMs = 1_000;

@@ -117,12 +117,12 @@ export async function createNodeApiserver(
   );
 }
 
-async function openSigner({ scope, telemetry }: BaseWorld, config: ApiserverConfig, socketPath: string) {
+async function openSigner({ clock, scope, telemetry }: BaseWorld, config: ApiserverConfig, socketPath: string) {
   const { createExternalGrpcClient } = await import("@keelson/adapters/grpc-js");
   const { connectSigner } = await import("./auth/external-signer.ts");
   const channel = createExternalGrpcClient().connect(`unix:${socketPath}`, undefined);
   return connectSigner(
-    { channel, scope, logger: telemetry.logger, parse: (pem) => createJwtKeys(undefined, [pem]) },
+    { channel, clock, scope, logger: telemetry.logger, parse: (pem) => createJwtKeys(undefined, [pem]) },
     config,
   );
 }

@@ -11,13 +11,29 @@ import {
   text,
   utf8,
 } from "@keelson/base";
-import { type Logger, type RpcChannel, RpcError, type RpcMethod, rpcStatus, type Scope } from "@keelson/ports";
+import {
+  type Clock,
+  type Logger,
+  type RpcChannel,
+  RpcError,
+  type RpcMethod,
+  rpcStatus,
+  type Scope,
+} from "@keelson/ports";
 import { ExternalJWTSigner } from "@keelson/wire/internal";
-import { signerRetryMs, signerStartAttemptsMax, signerTimeoutMs, tokenSecondsMax, tokenSecondsMin } from "../limits.ts";
+import {
+  signerKeysEveryMs,
+  signerRetryMs,
+  signerStartAttemptsMax,
+  signerTimeoutMs,
+  tokenSecondsMax,
+  tokenSecondsMin,
+} from "../limits.ts";
 import type { TokenKeys } from "../world.ts";
 
 export type SignerParts = {
   readonly channel: RpcChannel;
+  readonly clock: Clock;
   readonly logger: Logger;
   readonly scope: Scope;
   /** Returns the verifier of one public key in PEM. Throws an AppError if it is unusable. */
@@ -68,6 +84,8 @@ class ExternalSigner implements TokenKeys {
   #keys: readonly PublicKey[] = [];
   #refreshMs = signerRetryMs;
   #fetching: Promise<void> | undefined;
+  /** When a presented token last caused a fetch. */
+  #promptedMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: SignerParts, issuers: readonly string[]) {
     this.#parts = parts;
@@ -104,7 +122,7 @@ class ExternalSigner implements TokenKeys {
     const kid = stringAt(segmentOf(header), "kid");
     // The tokens of other issuers always have unknown keys.
     if (kid !== "" && !this.#knows(kid) && this.#issuers.includes(stringAt(segmentOf(payload), "iss")))
-      await this.#tryRefresh();
+      await this.#refreshForToken();
     return verifyWith(this.#keys, token, kid);
   }
 
@@ -118,6 +136,16 @@ class ExternalSigner implements TokenKeys {
       await scope.sleep(isCurrent ? this.#refreshMs : signerRetryMs);
       if (scope.stopped) return this.#parts.channel.close();
     }
+  }
+
+  /** Anyone can present a token with an unknown key, so the fetches that tokens cause have a minimum interval. */
+  async #refreshForToken(): Promise<void> {
+    if (this.#fetching === undefined) {
+      const nowMs = this.#parts.clock.monoMs();
+      if (nowMs - this.#promptedMs < signerKeysEveryMs) return;
+      this.#promptedMs = nowMs;
+    }
+    await this.#tryRefresh();
   }
 
   async #tryRefresh(): Promise<boolean> {

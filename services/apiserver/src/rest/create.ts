@@ -175,5 +175,5 @@ async function prepare(
   const { object } = admitted.value;
   const idle = effectWarning(kind);
   if (idle !== undefined) context.warnings.push(idle);
-  return { ok: true, value: (await hooks.completeCreate?.(object)) ?? object };
+  return { ok: true, value: (await hooks.completeCreate?.(object, context)) ?? object };
 }

@@ -26,7 +26,7 @@ export type KindHooks = {
     transaction: Transaction,
   ) => Promise<void>;
   /** Completes a valid new object, which has its name and UID. */
-  readonly completeCreate?: (object: KubeObject) => Promise<KubeObject>;
+  readonly completeCreate?: (object: KubeObject, context: RequestContext) => Promise<KubeObject>;
   /** What this client's lists and watches show in place of each object. Undefined: the whole object. */
   readonly redactionFor?: (context: RequestContext) => ((object: CachedObject) => CachedObject) | undefined;
   /** One request can change several objects of this kind, which then have the same resource version. */

@@ -18,15 +18,18 @@ const accountAnnotation = "kubernetes.io/service-account.name";
 const uidAnnotation = "kubernetes.io/service-account.uid";
 
 export function secretHooks(parts: SecretParts): KindHooks {
-  return { completeCreate: (secret) => withToken(parts, secret) };
+  return { completeCreate: (secret, { warnings }) => withToken(parts, secret, warnings) };
 }
 
-async function withToken(parts: SecretParts, secret: KubeObject): Promise<KubeObject> {
+async function withToken(parts: SecretParts, secret: KubeObject, warnings: string[]): Promise<KubeObject> {
   const isWanted = secret["type"] === "kubernetes.io/service-account-token";
   const data = objectAt(secret, "data");
   if (!isWanted || stringAt(data, "token") !== "") return secret;
   // Such a token never expires, and an external signer limits the lifetime of tokens.
-  if (parts.config.signingEndpoint !== undefined) return secret;
+  if (parts.config.signingEndpoint !== undefined) {
+    warnings.push("this Secret gets no token, because an external signer signs the tokens; use `kubectl create token`");
+    return secret;
+  }
   const { namespace = "", name = "", uid = "", annotations = {} } = secret.metadata;
   const accountName = annotations[accountAnnotation] ?? "";
   const key = `/registry/serviceaccounts/${namespace}/${accountName}`;
