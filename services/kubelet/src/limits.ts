@@ -12,6 +12,10 @@ export const eventStreamSettledMs = 1_000;
 /** Timeout of ordinary calls to the runtime. */
 export const runtimeCallTimeoutMs = 120_000;
 export const sandboxCallTimeoutMs = 240_000;
+/** Timeout of a call that sets a running container's CPUs. The start of a container with exclusive CPUs waits for those. */
+export const cpusetCallTimeoutMs = 5_000;
+/** The number of such calls at a time. */
+export const cpusetCallsMax = 8;
 export const pullCallTimeoutMs = 1_800_000;
 /** Added to a container's grace period for the timeout of the stop call. */
 export const stopCallMarginMs = 120_000;

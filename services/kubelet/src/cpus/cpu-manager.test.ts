@@ -32,7 +32,7 @@ async function setUp(...options: readonly string[]) {
     "--kube-reserved=cpu=1500m",
     ...options.map((name) => `--cpu-manager-policy-options=${name}=true`),
   ];
-  const node = { finished: new Set<string>(), sharedCpus: "" };
+  const node = { finished: new Set<string>(), sharedCpus: "", onCall: () => Promise.resolve() };
   const containers = [{ id: "c", name: "main", phase: "running" } as RuntimeContainer];
   const start = () =>
     new CpuManager({
@@ -41,8 +41,10 @@ async function setUp(...options: readonly string[]) {
       root: "/kubelet",
       policy: must(resourcesFromFlags(flags).staticCpus, "the policy is static"),
       runtime: {
-        resizeContainer: (_id, linux) =>
-          Promise.resolve(void (node.sharedCpus = (linux as { cpusetCpus: string }).cpusetCpus)),
+        resizeContainer: async (_id, linux) => {
+          await node.onCall();
+          node.sharedCpus = (linux as { cpusetCpus: string }).cpusetCpus;
+        },
       },
       runtimePods: () => [{ ...emptyRuntimePod("shared", "", ""), containers }],
       isActive: (uid) => !node.finished.has(uid),
@@ -74,6 +76,23 @@ test("Guaranteed containers get exclusive CPUs, whole cores first, until their p
   await clock.advance(1);
   expect([node.sharedCpus, await run(podOf("d", "3"))]).toEqual(["0,2-4,6-7", "2-3,6"]);
   await scope.stop();
+});
+
+test("containers start while a call to the runtime hangs, and the last list of CPUs is applied after it", async () => {
+  const { node, start } = await setUp();
+  const cpus = start();
+  const called = Promise.withResolvers<void>();
+  const answered = Promise.withResolvers<void>();
+  node.onCall = () => {
+    called.resolve();
+    return answered.promise;
+  };
+  const assign = async (uid: string, cpu: string) => formatCpuList(await cpus.assign(podOf(uid, cpu), asking(cpu)));
+  const first = assign("a", "2");
+  await called.promise;
+  expect([await assign("b", "2"), await assign("c", "500m")]).toEqual(["2,6", "0,3-4,7"]);
+  answered.resolve();
+  expect([await first, node.sharedCpus]).toEqual(["1,5", "0,3-4,7"]);
 });
 
 test("a container takes over the CPUs of an init container, but not those of a sidecar", async () => {

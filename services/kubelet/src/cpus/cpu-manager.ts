@@ -18,6 +18,7 @@ import type { FileTree, Logger, Scope } from "@keelson/ports";
 import { describeFailure } from "../cri/rpc-errors.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 import { readCpuTopology, readHostFile } from "../host/host-facts.ts";
+import { cpusetCallsMax, cpusetCallTimeoutMs } from "../limits.ts";
 import { Semaphore } from "../pods/semaphore.ts";
 import { makeDirectories } from "../volumes/directories.ts";
 import { writeRecord } from "../volumes/write-record.ts";
@@ -38,6 +39,8 @@ export type CpuManagerWorld = {
 /** The exclusive CPUs of one pod, by container name. */
 type Assignments = ReadonlyMap<string, readonly number[]>;
 
+type Placement = { readonly uid: string; readonly container: string; readonly cpusetCpus: string };
+
 type State = {
   readonly topology: readonly Cpu[];
   readonly reserved: readonly number[];
@@ -51,7 +54,12 @@ export class CpuManager {
   readonly #world: CpuManagerWorld;
   readonly #turns = new Semaphore(1);
   /** The CPUs that the runtime was last told, by container ID. */
-  #applied: ReadonlyMap<string, string> = new Map();
+  readonly #applied = new Map<string, string>();
+  /** The CPUs that the running containers should have, by container ID. */
+  #wanted: ReadonlyMap<string, Placement> = new Map();
+  /** The IDs of the containers whose CPUs are being set. */
+  readonly #updating = new Set<string>();
+  readonly #calls = new Semaphore(cpusetCallsMax);
   #state: State | undefined;
 
   constructor(world: CpuManagerWorld) {
@@ -65,19 +73,21 @@ export class CpuManager {
       await this.#inTurn(async (state) => {
         for (const uid of state.pods.keys())
           if (!isActive(uid) && (await files.look(podDirectory(root, uid))) === undefined) state.pods.delete(uid);
-        await this.#updateRunning(state);
-      }).catch((error: unknown) => logger.log("warn", "failed to reconcile CPUs", { reason: describeFailure(error) }));
+        return state;
+      })
+        .then((state) => this.#updateRunning(state))
+        .catch((error: unknown) => logger.log("warn", "failed to reconcile CPUs", { reason: describeFailure(error) }));
       await scope.sleep(policy.reconcileEveryMs);
     }
   }
 
   /** The CPUs for a container that is about to start. Throws `kubelet.cpus` if too few are free. */
-  assign(pod: Pod, container: Container): Promise<readonly number[]> {
+  async assign(pod: Pod, container: Container): Promise<readonly number[]> {
     const { files, root } = this.#world;
     const uid = pod.metadata.uid ?? "";
-    return this.#inTurn(async (state) => {
-      const count = exclusiveCpuCount(pod, container);
-      if (count === 0) return this.#shared(state);
+    const count = exclusiveCpuCount(pod, container);
+    if (count === 0) return await this.#inTurn((state) => this.#shared(state));
+    const assigned = await this.#inTurn(async (state) => {
       const own = new Map(state.pods.get(uid));
       const cpus = own.get(container.name) ?? this.#choose(state, pod, count);
       own.set(container.name, cpus);
@@ -85,9 +95,10 @@ export class CpuManager {
       await makeDirectories(files, podDirectory(root, uid));
       await writeRecord(files, recordPath(root, uid), JSON.stringify(Object.fromEntries(lists)));
       state.pods.set(uid, own);
-      await this.#updateRunning(state);
-      return cpus;
+      return { state, cpus };
     });
+    await this.#updateRunning(assigned.state);
+    return assigned.cpus;
   }
 
   /** Rejects a pod that asks for a part of a core, if the policy gives only whole ones. */
@@ -154,25 +165,42 @@ export class CpuManager {
     return this.#world.policy.isStrict && unassigned.length > 0 ? unassigned : [...state.reserved, ...unassigned];
   }
 
+  /** Runs outside the turns, so that a slow runtime does not delay the start of other containers. */
   async #updateRunning(state: State): Promise<void> {
-    const { logger, runtime, runtimePods } = this.#world;
     const shared = this.#shared(state);
-    const applied = new Map<string, string>();
-    for (const { uid, containers } of runtimePods())
-      for (const { id, name } of containers.filter(({ phase }) => phase === "running")) {
-        const cpusetCpus = formatCpuList(state.pods.get(uid)?.get(name) ?? shared);
-        try {
-          if (this.#applied.get(id) !== cpusetCpus) await runtime.resizeContainer(id, { cpusetCpus });
-          applied.set(id, cpusetCpus);
-        } catch (error) {
-          logger.log("warn", "failed to set a container's CPUs", {
-            uid,
-            container: name,
-            reason: describeFailure(error),
-          });
-        }
+    const wanted = new Map<string, Placement>();
+    for (const { uid, containers } of this.#world.runtimePods())
+      for (const { id, name } of containers.filter(({ phase }) => phase === "running"))
+        wanted.set(id, { uid, container: name, cpusetCpus: formatCpuList(state.pods.get(uid)?.get(name) ?? shared) });
+    this.#wanted = wanted;
+    for (const id of this.#applied.keys()) if (!wanted.has(id)) this.#applied.delete(id);
+    await Promise.all([...wanted.keys()].filter((id) => !this.#updating.has(id)).map((id) => this.#update(id)));
+  }
+
+  /** A container has one call at a time, so an earlier list cannot overwrite a later one. `follow` retries a failure. */
+  async #update(id: string): Promise<void> {
+    const { logger, runtime } = this.#world;
+    this.#updating.add(id);
+    try {
+      for (let next = this.#outdated(id); next !== undefined; next = this.#outdated(id)) {
+        const { cpusetCpus } = next;
+        this.#applied.delete(id); // a call that fails may still take effect
+        await this.#calls.withPermit(() => runtime.resizeContainer(id, { cpusetCpus }, cpusetCallTimeoutMs));
+        this.#applied.set(id, cpusetCpus);
       }
-    this.#applied = applied;
+    } catch (error) {
+      logger.log("warn", "failed to set a container's CPUs", {
+        ...this.#wanted.get(id),
+        reason: describeFailure(error),
+      });
+    } finally {
+      this.#updating.delete(id);
+    }
+  }
+
+  #outdated(id: string): Placement | undefined {
+    const wanted = this.#wanted.get(id);
+    return wanted?.cpusetCpus === this.#applied.get(id) ? undefined : wanted;
   }
 
   #inTurn<T>(task: (state: State) => T | Promise<T>): Promise<T> {

@@ -130,8 +130,12 @@ export class RuntimeClient {
     await this.#call(RuntimeService.StartContainer, { containerId });
   }
 
-  async resizeContainer(containerId: string, linux: Init<criv1.LinuxContainerResources>): Promise<void> {
-    await this.#call(RuntimeService.UpdateContainerResources, { containerId, linux });
+  async resizeContainer(
+    containerId: string,
+    linux: Init<criv1.LinuxContainerResources>,
+    timeoutMs = runtimeCallTimeoutMs,
+  ): Promise<void> {
+    await this.#call(RuntimeService.UpdateContainerResources, { containerId, linux }, timeoutMs);
   }
 
   async stopContainer(containerId: string, graceSeconds: number): Promise<void> {
