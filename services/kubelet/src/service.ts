@@ -326,6 +326,7 @@ class Kubelet implements KubeletService {
       informers: this.informers,
       node: () => this.#node,
       pods: () => this.#manager?.pods() ?? [],
+      knowsAllPods: () => this.#manager?.localPods() !== undefined,
       evict: (uid, verdict) => this.#manager?.evict(uid, verdict),
       statusChanged: () => this.#reporter.wake(),
     });

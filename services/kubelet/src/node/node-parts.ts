@@ -2,10 +2,8 @@
 // pressure; on a simulated one the runtime stands in for all of them.
 import { resources, type Node, type Pod, type Service, type Sha256Hex } from "@keelson/api";
 import {
-  activeContainers,
   hugePageCapacity,
   imageNameProblem,
-  isTerminalPhase,
   noDns,
   unsupportedReason,
   type Allocatable,
@@ -74,6 +72,7 @@ import { DiskVolumes } from "../volumes/disk-volumes.ts";
 import { LocalVolumes } from "../volumes/local-volumes.ts";
 import type { UsedObjects } from "../volumes/objects.ts";
 import { createSimulatedVolumes } from "../volumes/simulated-volumes.ts";
+import { type ActivePodsWorld, isPodActive } from "./active-pods.ts";
 import { nodeDns } from "./node-dns.ts";
 import { nodeFeatures } from "./node-features.ts";
 import { storageCapacity } from "./storage-capacity.ts";
@@ -194,6 +193,7 @@ export type RealNodeWorld = {
   readonly randomness: ConstructorParameters<typeof DiskVolumes>[0]["prng"];
   readonly allocatable: () => Allocatable;
   readonly pods: () => readonly Pod[];
+  readonly knowsAllPods: ActivePodsWorld["knowsAllPods"];
   readonly evict: (uid: string, verdict: Verdict) => void;
   /** Signals that something a pod's volumes were waiting for may now exist. */
   readonly volumesChanged: (uid: string) => void;
@@ -260,9 +260,7 @@ export function realNode(world: RealNodeWorld): NodeParts {
     onChange: world.statusChanged,
   });
   const csi = new CsiVolumes({ sha256: withoutSha256, ...world, prng: world.randomness, logger, root: config.rootDir });
-  const isActive = (uid: string): boolean =>
-    activeContainers(cache.get(uid)).length > 0 ||
-    world.pods().some(({ metadata, status }) => metadata?.uid === uid && !isTerminalPhase(status?.phase));
+  const isActive = (uid: string): boolean => isPodActive(world, uid);
   const devices = new DeviceManager({
     ...world,
     logger,
