@@ -23,8 +23,8 @@ export interface DiskFile {
 }
 
 export interface Disk {
-  /** Opens for reading and writing; `create` makes it when missing, mode 0600. Throws AppError `disk.not-found`. */
-  open(path: string, options?: { readonly create?: boolean }): Promise<DiskFile>;
+  /** Opens for reading and, unless `readOnly`, writing; `create` makes it when missing, mode 0600. Throws AppError `disk.not-found`. */
+  open(path: string, options?: { readonly create?: boolean; readonly readOnly?: boolean }): Promise<DiskFile>;
   /** Names (not paths) in a directory, sorted by bytes. */
   list(directory: string): Promise<string[]>;
   exists(path: string): Promise<boolean>;

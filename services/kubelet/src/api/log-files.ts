@@ -142,7 +142,7 @@ export class LogFiles {
 
   async #open(name: string): Promise<DiskFile | undefined> {
     try {
-      return await this.#disk.open(`${this.#folder}/${name}`);
+      return await this.#disk.open(`${this.#folder}/${name}`, { readOnly: true });
     } catch (error) {
       if (error instanceof AppError && error.code === "disk.not-found") return undefined;
       throw error;

@@ -1,5 +1,5 @@
 // Tests `/logs/`: files, listings and queries, and that nothing outside /var/log is served.
-import { utf8 } from "@keelson/base";
+import { AppError, utf8 } from "@keelson/base";
 import type { HostProcess } from "@keelson/pods";
 import type { DiskFile } from "@keelson/ports";
 import { parseQuery } from "@keelson/rest";
@@ -10,16 +10,18 @@ import { makeDirectories } from "../volumes/directories.ts";
 import type { SystemLogs } from "./flags.ts";
 import { serveNodeLogs } from "./node-logs.ts";
 
-/** The journal of this host has one unit, and prints its arguments. */
+/** The journal of this host has one unit, and prints its arguments. No file opens for writing, and no empty one at all. */
 async function get(url: string, systemLogs: SystemLogs = "queries") {
   const { files } = createMemoryMachine();
   await makeDirectories(files, "/var/log/app");
   await files.write("/var/log/app/app.log", utf8("of app\n"), 0o600);
   await files.write("/var/log/<b>", utf8(""), 0o600);
+  await files.write("/var/log/locked", utf8(""), 0o600);
   await files.write("/var/private", utf8("private"), 0o600);
   await files.link("/var/log/app/out", "/var/private");
-  const open = async (path: string) => {
+  const open = async (path: string, options?: { readonly readOnly?: boolean }) => {
     const bytes = await files.read(path);
+    if (options?.readOnly !== true || bytes.length === 0) throw new AppError("disk.open", "permission denied");
     return {
       size: async () => bytes.length,
       read: async () => bytes,
@@ -41,6 +43,7 @@ async function get(url: string, systemLogs: SystemLogs = "queries") {
 test.each([
   ["app/app.log", "of app\n"],
   ["?query=/app/app.log", "of app\n"],
+  ["?query=locked&query=app", "\nerror reading the log of locked\nof app\n"],
   ["?query=app&query=none", "of app\n\nlog not found for none\n"],
   ["?query=containerd&query=kubelet", "_SYSTEMD_UNIT=containerd.service + SYSLOG_IDENTIFIER=keelson-node _UID=0"],
   [
@@ -56,6 +59,7 @@ test("a directory is listed", async () => {
 });
 
 test.each([
+  ["locked", 500],
   ["app/out", 404],
   ["../private", 404],
   ["?query=app/../../private", 404],

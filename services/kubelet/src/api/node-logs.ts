@@ -2,7 +2,7 @@
 // directory, so a path is opened without following a symlink out of it.
 import { AppError, utf8 } from "@keelson/base";
 import type { HostProcess } from "@keelson/pods";
-import type { Disk, FileTree, HttpResponse, PinnedFile, Programs } from "@keelson/ports";
+import type { Disk, DiskFile, FileTree, HttpResponse, PinnedFile, Programs } from "@keelson/ports";
 import { logReadBytesMax, nodeLogs } from "../limits.ts";
 import type { SystemLogs } from "./flags.ts";
 import { parseNodeLogQuery } from "./node-log-query.ts";
@@ -43,8 +43,10 @@ async function servePath(world: NodeLogsWorld, path: string, response: HttpRespo
   const pinned = await pinLog(world, path);
   try {
     if (pinned?.facts.kind === "file") {
+      const file = await openLog(world, pinned.path).catch(orNothing);
+      if (file === undefined) return fail(response, 500, "InternalError", "the file cannot be opened");
       response.head(200, textHeaders);
-      await copyFile(world, pinned.path, response);
+      await copyAndClose(file, response);
       response.end();
     } else if (pinned?.facts.kind === "directory") {
       const page = await listing(world, pinned.path);
@@ -96,8 +98,11 @@ async function serveServices(
     );
   response.head(200, textHeaders);
   response.write(utf8(text));
-  for (const name of inFiles)
-    if (!(await copyServiceFile(world, name, response))) response.write(utf8(`\nlog not found for ${name}\n`));
+  for (const name of inFiles) {
+    const isFound = await copyServiceFile(world, name, response).catch(orNothing);
+    if (isFound === undefined) response.write(utf8(`\nerror reading the log of ${name}\n`));
+    else if (!isFound) response.write(utf8(`\nlog not found for ${name}\n`));
+  }
   response.end();
 }
 
@@ -110,14 +115,14 @@ function journal({ programs }: NodeLogsWorld, args: readonly string[]) {
 async function copyServiceFile(world: NodeLogsWorld, name: string, response: HttpResponse): Promise<boolean> {
   const own = world.hostProcess(name)?.logFile;
   if (own !== undefined && (await world.files.look(own)) !== undefined) {
-    await copyFile(world, own, response);
+    await copyAndClose(await openLog(world, own), response);
     return true;
   }
   for (const path of [name, `${name}.log`, `${name}/${name}.log`]) {
     const pinned = await pinLog(world, path);
     try {
       if (pinned?.facts.kind !== "file") continue;
-      await copyFile(world, pinned.path, response);
+      await copyAndClose(await openLog(world, pinned.path), response);
       return true;
     } finally {
       await pinned?.release();
@@ -133,9 +138,13 @@ async function pinLog({ files }: NodeLogsWorld, path: string): Promise<PinnedFil
   return await files.pin(logDirectory, names.join("/")).catch(orNothing);
 }
 
+/** A log may be append-only, or on a read-only mount. */
+function openLog({ disk }: NodeLogsWorld, path: string): Promise<DiskFile> {
+  return disk.open(path, { readOnly: true });
+}
+
 /** Stops at the size that the file had at the start. */
-async function copyFile({ disk }: NodeLogsWorld, path: string, response: HttpResponse): Promise<void> {
-  const file = await disk.open(path);
+async function copyAndClose(file: DiskFile, response: HttpResponse): Promise<void> {
   try {
     const size = await file.size();
     for (let offset = 0; offset < size && !response.closed; offset += logReadBytesMax)

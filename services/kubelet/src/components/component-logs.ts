@@ -48,7 +48,7 @@ function fileSource(disk: Disk, path: string, { tailLines }: LogOptions): Source
   };
   return async function* () {
     if (!(await disk.exists(path))) return;
-    const file = await disk.open(path);
+    const file = await disk.open(path, { readOnly: true });
     try {
       const size = await file.size();
       offset ??= tailLines === undefined ? 0 : await startOfTail(file, size, tailLines);

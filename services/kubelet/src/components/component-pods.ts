@@ -97,7 +97,7 @@ export class ComponentPods {
   async #read(): Promise<readonly Component[] | undefined> {
     const { config, disk, nodeName } = this.#options;
     if (config.hostProcessesFile === undefined) return [];
-    const file = await disk.open(config.hostProcessesFile);
+    const file = await disk.open(config.hostProcessesFile, { readOnly: true });
     try {
       return parseHostProcesses(text(await file.read(0, await file.size())))
         ?.filter(({ node }) => (node === undefined ? config.showsSharedProcesses !== false : node === nodeName))

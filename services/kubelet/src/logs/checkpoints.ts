@@ -12,7 +12,7 @@ export type Checkpoint = ApiPod & { readonly time: string };
 
 export async function loadCheckpoints(disk: Disk, path: string): Promise<ReadonlyMap<string, Checkpoint>> {
   try {
-    const file = await disk.open(path);
+    const file = await disk.open(path, { readOnly: true });
     const bytes = await file.read(0, await file.size()).finally(() => file.close());
     const saved: unknown = JSON.parse(text(bytes));
     return new Map(Object.entries(isJsonObject(saved) ? saved : {}).filter(isCheckpoint));

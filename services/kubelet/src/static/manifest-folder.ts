@@ -48,7 +48,7 @@ export class ManifestFolder {
 
   async #one(path: string): Promise<Manifest> {
     const { clock, disk, logger, nodeName } = this.#options;
-    const file = await disk.open(path);
+    const file = await disk.open(path, { readOnly: true });
     try {
       const size = await file.size();
       if (size > manifestBytesMax)

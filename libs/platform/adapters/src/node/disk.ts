@@ -10,7 +10,7 @@ import { writeAll } from "./write-all.ts";
 
 export function createNodeDisk(): Disk {
   return {
-    open: async (path, options) => new NodeFile(path, await openFile(path, options?.create === true)),
+    open: async (path, options) => new NodeFile(path, await openFile(path, options)),
     list: (directory) => failing("disk.list", () => listNames(directory)),
     exists: (path) => Promise.resolve(existsSync(path)),
     makeDirectory: (path) => failing("disk.make-directory", async () => makeDirectories(path)),
@@ -102,9 +102,10 @@ class NodeFile implements DiskFile {
   }
 }
 
-async function openFile(path: string, create: boolean): Promise<FileHandle> {
+async function openFile(path: string, options: Parameters<Disk["open"]>[1]): Promise<FileHandle> {
+  const access = options?.readOnly === true ? constants.O_RDONLY : constants.O_RDWR;
   try {
-    return await open(path, constants.O_RDWR | (create ? constants.O_CREAT : 0), 0o600);
+    return await open(path, access | (options?.create === true ? constants.O_CREAT : 0), 0o600);
   } catch (error) {
     if (codeOf(error) === "ENOENT") throw new AppError("disk.not-found", `no such file: ${path}`, { cause: error });
     throw failure("disk.open", error);
