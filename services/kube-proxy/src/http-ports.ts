@@ -1,7 +1,7 @@
 // Serves a changing set of plain HTTP ports, for load balancers, probes and Prometheus. A port that is in use is
 // retried, and does not stop the proxy.
 import { AppError, messageOf, utf8 } from "@keelson/base";
-import type { Clock, HttpListener, HttpServer, Logger, Scope } from "@keelson/ports";
+import type { Clock, HttpListener, HttpRequest, HttpServer, Logger, Scope } from "@keelson/ports";
 import { listenRetryMs } from "./limits.ts";
 
 export type Answer = {
@@ -11,7 +11,10 @@ export type Answer = {
 };
 
 /** Answers a GET of `path`. */
-export type Responder = (path: string, query: string, accept?: string) => Answer | Promise<Answer>;
+export type Responder = (
+  path: string,
+  request: Pick<HttpRequest, "headers" | "query" | "remoteAddress">,
+) => Answer | Promise<Answer>;
 
 export type HttpPortsWorld = { readonly httpServer: HttpServer; readonly clock: Clock; readonly logger: Logger };
 
@@ -68,7 +71,7 @@ export class HttpPorts {
         const { status, body, headers }: Answer =
           request.method !== "GET" || responder === undefined
             ? { status: 405, body: "method not allowed\n" }
-            : await responder(request.path, request.query, request.headers["accept"]);
+            : await responder(request.path, request);
         response.head(status, { "content-type": "text/plain; charset=utf-8", ...headers });
         response.end(utf8(body));
       });

@@ -12,7 +12,7 @@ import {
   type Informers,
 } from "@keelson/control";
 import type { Service } from "@keelson/process";
-import type { ZPages } from "@keelson/process/internal";
+import { isLoopbackClient, type ZPages } from "@keelson/process/internal";
 import { reportPath as reachabilityPath } from "@keelson/reachability";
 import { Announcer } from "./announcer/announcer.ts";
 import { reportPath } from "./announcer/peers.ts";
@@ -46,7 +46,7 @@ export type ProxyWorld = {
   readonly hostname: string;
   /** Without them, no node is avoided. */
   readonly probes?: ProbePorts;
-  /** /statusz, /flagz and /configz, for the metrics port. */
+  /** /statusz, /flagz and /configz, for loopback clients of the metrics port. */
   readonly zPages?: ZPages | undefined;
 };
 
@@ -192,11 +192,13 @@ class Proxy implements Service {
       return path.startsWith(departurePath) ? departureAnswer(await departures.fromHere(podOf(path))) : state(path);
     };
     // On loopback, where the kubelet asks for the whole cluster.
-    const metrics: Responder = async (path, query, accept) => {
+    const metrics: Responder = async (path, { headers, query, remoteAddress }) => {
       if (path === reachabilityPath) return await this.#reachability.answer(query);
       if (path === "/metrics") return { status: 200, body: telemetry.metrics.expose() };
       if (path.startsWith(departurePath)) return departureAnswer(await departures.fromEverywhere(podOf(path)));
-      const page = this.#world.zPages?.({ path, accept, otherPaths: ["/healthz", "/livez", "/metrics", "/proxyMode"] });
+      const zPages = isLoopbackClient(remoteAddress) ? this.#world.zPages : undefined;
+      const otherPaths = ["/healthz", "/livez", "/metrics", "/proxyMode"];
+      const page = zPages?.({ path, accept: headers["accept"], otherPaths });
       if (page !== undefined) return page;
       return path === "/proxyMode" ? { status: 200, body: forwarder.mode } : state(path);
     };

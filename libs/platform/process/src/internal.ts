@@ -8,4 +8,4 @@ export {
   type NatsAccess,
 } from "./nats-flags.ts";
 export { Turns } from "./turns.ts";
-export { type ComponentDescription, createZPages, flagTexts, type ZPages } from "./z-pages.ts";
+export { type ComponentDescription, createZPages, flagTexts, isLoopbackClient, type ZPages } from "./z-pages.ts";

@@ -35,6 +35,11 @@ const plainText = "text/plain; charset=utf-8";
 const binaryVersion = kubernetesGitVersion.replace(/^v/, "");
 const emulationVersion = binaryVersion.split(".", 2).join(".");
 
+/** A port that authenticates no client shows the pages only to clients on loopback. */
+export function isLoopbackClient(remoteAddress: string | undefined): boolean {
+  return /^(::1$|(::ffff:)?127\.)/.test(remoteAddress ?? "");
+}
+
 /** The component counts as started when this is called. */
 export function createZPages({ component, flags, configz }: ComponentDescription, clock: Clock): ZPages {
   const startTime = new Date(clock.wallMs()).toISOString().replace(/\.\d+Z$/, "Z");

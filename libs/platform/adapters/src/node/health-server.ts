@@ -4,7 +4,7 @@ import type { ServerResponse } from "node:http";
 import { AppError, messageOf } from "@keelson/base";
 import type { Telemetry } from "@keelson/ports";
 import { healthCheckMetrics } from "@keelson/process";
-import type { ZPages } from "@keelson/process/internal";
+import { isLoopbackClient, type ZPages } from "@keelson/process/internal";
 import { keepAliveTimeoutMs } from "../http/limits.ts";
 import { createServer } from "../http/node-http.ts";
 
@@ -68,8 +68,7 @@ export async function serveHealth(
         response.write(`${boot}\n`);
         if (query === "beats") followers?.add(response);
       } else {
-        // This port authenticates no client.
-        const isLocal = /^(::1$|(::ffff:)?127\.)/.test(request.socket.remoteAddress ?? "");
+        const isLocal = isLoopbackClient(request.socket.remoteAddress);
         const page = isLocal ? zPages?.({ path: path ?? "", accept: request.headers.accept, otherPaths }) : undefined;
         if (page === undefined) reply(404, "not found\n");
         else response.writeHead(page.status, page.headers).end(page.body);
