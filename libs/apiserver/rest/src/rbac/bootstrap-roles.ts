@@ -184,6 +184,8 @@ const componentRoles: readonly BootstrapRole[] = [
       on(read, "core", "nodes"),
       on("proxy", "core", "nodes"),
       on("*", "core", "nodes/configz nodes/healthz nodes/log nodes/metrics nodes/pods nodes/proxy nodes/stats"),
+      // The kubelet asks for these in place of nodes/proxy.
+      on("*", "core", "nodes/checkpoint nodes/statusz"),
     ],
   },
   {

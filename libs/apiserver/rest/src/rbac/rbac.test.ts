@@ -105,3 +105,8 @@ it("what is not held is told as rules, the verbs of one resource together", () =
   ]);
   expect(missingPermissions([{ verbs: ["*"], apiGroups: ["*"], resources: ["*"] }], wanted.slice(0, 2))).toEqual([]);
 });
+
+it.each(["checkpoint", "statusz"])("the kubelet API's admin may use nodes/%s", (subresource) => {
+  const { rules = [] } = bootstrapClusterRoles.find(({ name }) => name === "system:kubelet-api-admin") ?? {};
+  expect(rules.some((rule) => ruleAllows(rule, asked({ resource: "nodes", subresource })))).toBe(true);
+});
