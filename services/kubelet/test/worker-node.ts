@@ -44,6 +44,7 @@ export class WorkerNode {
   readonly podCgroups: CgroupSettings[] = [];
   /** The resources of each resize, by container ID. */
   readonly resizes = new Map<string, criv1.LinuxContainerResources>();
+  readonly sandboxResizes: criv1.UpdatePodSandboxResourcesRequest[] = [];
   /** Resolves when the node has the image. */
   imagePresent: Promise<void> = Promise.resolve();
   imageUser: ImageUser = { uid: undefined, username: "" };
@@ -148,6 +149,7 @@ export class WorkerNode {
         this.resizes.set(id, linux);
         this.history.push(`resize ${id}`);
       },
+      resizeSandbox: (request: criv1.UpdatePodSandboxResourcesRequest) => this.sandboxResizes.push(request),
       containerStats: () => [],
       stopContainer: async (id: string) => {
         await new Promise<void>((resolve) => void this.clock.after(1, resolve));

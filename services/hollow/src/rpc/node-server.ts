@@ -174,6 +174,7 @@ export class NodeServer {
         return { status: containerStatus(container) };
       }),
       unary(RuntimeService.UpdateContainerResources, async () => ({})),
+      unary(RuntimeService.UpdatePodSandboxResources, async () => ({})),
       unary(RuntimeService.ReopenContainerLog, async () => ({})),
       unary(RuntimeService.ExecSync, async (request) => {
         const { stdout, exitCode } = this.#do(() =>

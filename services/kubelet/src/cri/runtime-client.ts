@@ -138,6 +138,15 @@ export class RuntimeClient {
     await this.#call(RuntimeService.UpdateContainerResources, { containerId, linux }, timeoutMs);
   }
 
+  /** Tells the runtime a pod's new size. Older runtimes lack the call, which is no failure. */
+  async resizeSandbox(request: Init<criv1.UpdatePodSandboxResourcesRequest>): Promise<void> {
+    try {
+      await this.#call(RuntimeService.UpdatePodSandboxResources, request);
+    } catch (error) {
+      if (!isUnimplemented(error)) throw error;
+    }
+  }
+
   async stopContainer(containerId: string, graceSeconds: number): Promise<void> {
     const timeoutMs = graceSeconds * 1000 + stopCallMarginMs;
     await this.#unlessGone(() =>

@@ -37,6 +37,10 @@ test("pod-level resources are resized in place, with the containers that inherit
       cpuQuota: milli * 100,
       memoryLimitInBytes: memory * mebibyte,
     });
+    expect(node.sandboxResizes.at(-1)?.resources).toMatchObject({
+      cpuQuota: milli * 100,
+      memoryLimitInBytes: memory * mebibyte,
+    });
     expect(node.resizes.get("limited-0")).toMatchObject({ memoryLimitInBytes: 32 * mebibyte });
     expect(node.pod.status).toMatchObject({ resources: spec.resources, allocatedResources: spec.resources?.requests });
     expect(node.condition("PodResizeInProgress")).toBeUndefined();

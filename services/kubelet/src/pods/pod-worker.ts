@@ -42,7 +42,7 @@ import { executeAction } from "./pod-executor.ts";
 import { note } from "./pod-events.ts";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
 import { ProbeRunner } from "./probe-runner.ts";
-import { limitPod } from "./steps/resize-container.ts";
+import { limitPod, resizePod } from "./steps/resize-container.ts";
 import { nodeVerdict } from "./steps/run-sandbox.ts";
 import { StatusEvents } from "./status-events.ts";
 import { ownConditions, StatusWriter } from "./status-writer.ts";
@@ -189,7 +189,7 @@ export class PodWorker implements ExecutorHost {
       // No action follows the resize of a container that is not running. An earlier kubelet may have had other settings.
       const isResized = this.#allocate() && currentSandbox(runtime) !== undefined;
       if (isResized || (isAdopted && this.#pod !== undefined && activeContainers(runtime).length > 0)) {
-        await limitPod(this.#world.executor, this);
+        await (isResized ? resizePod : limitPod)(this.#world.executor, this);
         continue;
       }
       const plan = this.#plan();

@@ -4,7 +4,7 @@ import type { Init } from "@keelson/base";
 import type { criv1 } from "@keelson/wire";
 import { initContainers, isSidecar, mainContainers } from "../pod-spec.ts";
 import { isEvictable } from "../pressure/eviction-order.ts";
-import { amountsOfContainer, amountsOfPod, amountsWithin } from "./amounts.ts";
+import { amountsOfContainer, amountsOfPod, amountsWithin, type ResourceAmounts } from "./amounts.ts";
 import { cgroupFiles, cpuPeriodUs, cpuQuotaUs, cpuShares } from "./cgroup-settings.ts";
 import { containerHugePages, type HugePagePool } from "./huge-pages.ts";
 import { containerMemoryQos, type NodeMemoryQos } from "./memory-qos.ts";
@@ -81,4 +81,21 @@ function unclaimedBytes(pod: Pod): number {
   const spec = { containers: mainContainers(pod), initContainers: initContainers(pod) };
   const claimed = amountsOfPod({ metadata: {}, spec }).memoryRequestBytes;
   return Math.floor(Math.max(0, whole - claimed) / (spec.containers.length + spec.initContainers.length));
+}
+
+/** What the runtime is told about a whole pod: its overhead, and its resources without that. */
+export function sandboxResources(pod: Pod): Record<"overhead" | "resources", Init<criv1.LinuxContainerResources>> {
+  const { overhead, ...spec } = pod.spec ?? { containers: [] };
+  const linuxOf = ({ cpuLimit, cpuRequest, memoryLimitBytes }: ResourceAmounts) => ({
+    cpuShares: cpuShares(cpuRequest),
+    ...(cpuLimit === 0 ? {} : { cpuPeriod: cpuPeriodUs, cpuQuota: cpuQuotaUs(cpuLimit) }),
+    memoryLimitInBytes: memoryLimitBytes,
+  });
+  return {
+    overhead:
+      overhead === undefined
+        ? {}
+        : linuxOf(amountsOfContainer({ resources: { requests: overhead, limits: overhead } })),
+    resources: linuxOf(amountsOfPod({ ...pod, spec })),
+  };
 }

@@ -5384,6 +5384,104 @@ export const UpdateContainerResourcesResponse = {
 };
 
 
+export type UpdatePodSandboxResourcesRequest = {
+  readonly podSandboxId: string;
+  readonly overhead: LinuxContainerResources | undefined;
+  readonly resources: LinuxContainerResources | undefined;
+};
+
+export const UpdatePodSandboxResourcesRequest = {
+  write(m: Init<UpdatePodSandboxResourcesRequest>, w: ByteWriter): void {
+    if (m.podSandboxId !== undefined && m.podSandboxId !== "") {
+      w.uint32(10);
+      w.string(m.podSandboxId);
+    }
+    if (m.overhead !== undefined) {
+      w.uint32(18);
+      if (m.overhead instanceof Uint8Array) w.bytes(m.overhead);
+      else {
+        const start = w.open();
+        LinuxContainerResources.write(m.overhead, w);
+        w.close(start);
+      };
+    }
+    if (m.resources !== undefined) {
+      w.uint32(26);
+      if (m.resources instanceof Uint8Array) w.bytes(m.resources);
+      else {
+        const start = w.open();
+        LinuxContainerResources.write(m.resources, w);
+        w.close(start);
+      };
+    }
+  },
+  encode(message: Init<UpdatePodSandboxResourcesRequest>): Uint8Array {
+    const w = new ByteWriter();
+    UpdatePodSandboxResourcesRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): UpdatePodSandboxResourcesRequest {
+    let podSandboxId: string = "";
+    let overhead: LinuxContainerResources | undefined = undefined;
+    let resources: LinuxContainerResources | undefined = undefined;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          podSandboxId = r.string();
+          break;
+        }
+        case 18: {
+          overhead = LinuxContainerResources.read(r.nested());
+          break;
+        }
+        case 26: {
+          resources = LinuxContainerResources.read(r.nested());
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { podSandboxId, overhead, resources };
+  },
+  decode(bytes: Uint8Array): UpdatePodSandboxResourcesRequest {
+    return UpdatePodSandboxResourcesRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type UpdatePodSandboxResourcesResponse = {
+
+};
+
+export const UpdatePodSandboxResourcesResponse = {
+  write(_m: Init<UpdatePodSandboxResourcesResponse>, _w: ByteWriter): void {
+
+  },
+  encode(message: Init<UpdatePodSandboxResourcesResponse>): Uint8Array {
+    const w = new ByteWriter();
+    UpdatePodSandboxResourcesResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): UpdatePodSandboxResourcesResponse {
+
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+
+        default:
+          r.skip(key);
+      }
+    }
+    return {  };
+  },
+  decode(bytes: Uint8Array): UpdatePodSandboxResourcesResponse {
+    return UpdatePodSandboxResourcesResponse.read(new ByteReader(bytes));
+  },
+};
+
+
 export type ReopenContainerLogRequest = {
   readonly containerId: string;
 };
@@ -9032,6 +9130,15 @@ export const RuntimeService = {
     encodeResponse: UpdateContainerResourcesResponse.encode,
     decodeResponse: UpdateContainerResourcesResponse.decode,
   } satisfies RpcMethod<UpdateContainerResourcesRequest, UpdateContainerResourcesResponse> as RpcMethod<UpdateContainerResourcesRequest, UpdateContainerResourcesResponse>,
+  UpdatePodSandboxResources: {
+    path: "/runtime.v1.RuntimeService/UpdatePodSandboxResources",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: UpdatePodSandboxResourcesRequest.encode,
+    decodeRequest: UpdatePodSandboxResourcesRequest.decode,
+    encodeResponse: UpdatePodSandboxResourcesResponse.encode,
+    decodeResponse: UpdatePodSandboxResourcesResponse.decode,
+  } satisfies RpcMethod<UpdatePodSandboxResourcesRequest, UpdatePodSandboxResourcesResponse> as RpcMethod<UpdatePodSandboxResourcesRequest, UpdatePodSandboxResourcesResponse>,
   ReopenContainerLog: {
     path: "/runtime.v1.RuntimeService/ReopenContainerLog",
     requestStream: false,

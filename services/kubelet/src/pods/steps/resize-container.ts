@@ -6,12 +6,14 @@ import {
   amountsOfContainer,
   containerFailed,
   containerResized,
+  currentSandbox,
   linuxResources,
   resourcesText,
   withAllocation,
   type PodAction,
   type ResourceAmounts,
 } from "@keelson/pods";
+import { sandboxResources } from "@keelson/pods/internal";
 import { describeFailure } from "../../cri/rpc-errors.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
 import { note } from "../pod-events.ts";
@@ -36,7 +38,19 @@ export async function resizeContainer(world: ExecutorWorld, host: ExecutorHost, 
     note(world, host, "Warning", "FailedResize", message, container);
     host.setMemory(containerFailed(host.memory(), name, { reason: "FailedResize", message, nowMs: clock.monoMs() }));
   }
+  await resizePod(world, host);
+}
+
+/** Sets the pod's cgroup after a resize, and tells the runtime. The resize is in force even if that call fails. */
+export async function resizePod(world: ExecutorWorld, host: ExecutorHost): Promise<void> {
   await limitPod(world, host);
+  const sandbox = currentSandbox(host.runtimePod());
+  if (sandbox?.ready !== true) return;
+  try {
+    await world.runtime.resizeSandbox({ podSandboxId: sandbox.id, ...sandboxResources(actualPod(host)) });
+  } catch (error) {
+    note(world, host, "Warning", "FailedResize", `cannot tell the runtime the pod's size: ${describeFailure(error)}`);
+  }
 }
 
 /** Sets the pod's cgroup. Running containers count with what they have, even if a smaller size is due. */
