@@ -39,7 +39,6 @@ const formatTests: Readonly<Record<string, string>> = {
 const sizeTests: Readonly<Record<string, string>> = {
   [`${mvcc}stored-revision.ts`]: "is the reader of revisions",
   [`${mvcc}plain-runs.ts`]: "a dump's frame begins with its checksum, so one that cannot be held is read twice",
-  [`${etcd}dump.ts`]: "writes that frame",
   [`${etcd}apply.ts`]: "watchers share a small revision's decoded events",
   [`${service}member/archive/unsealed-batch.ts`]: "a batch is sorted in memory, and a large revision by its index",
 };

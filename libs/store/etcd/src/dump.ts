@@ -4,16 +4,8 @@
 // small data is copied at once, keys are read at that revision in short scans, and the sweep is held back. Each chunk
 // takes a step, and an empty one only lets the caller yield to the event loop.
 import { concatBytes, crc32c, emptyBytes, lengthOfVarint, logIndex, putVarint, revision, term } from "@keelson/base";
-import {
-  type PastView,
-  plainLength,
-  plainPieces,
-  plainRunsBetween,
-  scanPages,
-  type StepSize,
-  StoredRevision,
-} from "@keelson/mvcc";
-import { encodeU32 } from "@keelson/mvcc/internal";
+import { type PastView, scanPages } from "@keelson/mvcc";
+import { encodeU32, type PagedRun, pagedRunsBetween } from "@keelson/mvcc/internal";
 import { storepb } from "@keelson/wire";
 import type { StateDump } from "./contract.ts";
 import { heldChunks } from "./held-reads.ts";
@@ -63,10 +55,9 @@ function* chunksOf(head: storepb.DumpHead, view: PastView, firstRevision: number
     currentCount += page.length;
     yield* frames.part({ current: page.map(log.whole) });
   }
-  for (const run of plainRunsBetween(log, firstRevision, view.revision)) {
-    const isLarge = run instanceof StoredRevision;
-    revisionCount += isLarge ? 1 : run.revisions;
-    yield* isLarge ? frames.largeRevision(run, log.stepSize) : frames.part({ events: run.bytes });
+  for (const run of pagedRunsBetween(log, firstRevision, view.revision)) {
+    revisionCount += run?.revisions ?? 0;
+    yield* run === undefined ? [emptyBytes] : frames.revisions(run);
   }
   yield* frames.part({ end: { currentCount, revisionCount } });
 }
@@ -77,33 +68,35 @@ class FrameWriter {
   *part(part: Parameters<typeof storepb.DumpPart.encode>[0]): Generator<Uint8Array, void> {
     const bytes = storepb.DumpPart.encode(part);
     this.#checksum = crc32c(bytes, this.#checksum);
-    const frame = concatBytes([this.#prefix(bytes.length), bytes]);
-    for (let at = 0; at < frame.length; at += dumpPieceBytes) yield frame.subarray(at, at + dumpPieceBytes);
+    yield* inChunks(concatBytes([this.#prefix(bytes.length), bytes]));
   }
 
   /**
-   * A revision is never split over parts, and a frame begins with its length and checksum. So a large revision is read
-   * three times instead of being held: for the length, for the checksum, and for the bytes. If an erasure changes a value
-   * in between, the loader rejects the checksum, and the leader sends another dump.
+   * A revision is never split over parts, and a frame begins with its checksum. So a run is read twice: for the checksum,
+   * and for the bytes. If an erasure changes a value in between, the loader rejects the checksum, and the leader sends
+   * another dump.
    */
-  *largeRevision(stored: StoredRevision, stepSize: StepSize): Generator<Uint8Array, void> {
-    const measuring = plainLength(stored, stepSize);
-    let step = measuring.next();
-    for (; step.done !== true; step = measuring.next()) yield emptyBytes;
-    const length = step.value;
-    const field = new Uint8Array(1 + lengthOfVarint(length));
+  *revisions(run: PagedRun): Generator<Uint8Array, void> {
+    const field = new Uint8Array(1 + lengthOfVarint(run.length));
     field[0] = eventsTag;
-    putVarint(field, 1, length);
+    putVarint(field, 1, run.length);
     this.#checksum = crc32c(field, this.#checksum);
-    for (const piece of plainPieces(stored, length, stepSize)) {
+    let uncheckedBytes = run.length;
+    for (const piece of run.pieces()) {
       this.#checksum = crc32c(piece, this.#checksum);
-      yield emptyBytes;
+      uncheckedBytes -= piece.length;
+      if (uncheckedBytes > 0) yield emptyBytes;
     }
-    yield concatBytes([this.#prefix(field.length + length), field]);
-    yield* plainPieces(stored, length, stepSize);
+    const front = [this.#prefix(field.length + run.length), field];
+    for (const piece of run.pieces())
+      yield* inChunks(front.length > 0 ? concatBytes([...front.splice(0), piece]) : piece);
   }
 
   #prefix(length: number): Uint8Array {
     return concatBytes([encodeU32(length % 2 ** 32), encodeU32(this.#checksum)]);
   }
+}
+
+function* inChunks(bytes: Uint8Array): Generator<Uint8Array, void> {
+  for (let at = 0; at < bytes.length; at += dumpPieceBytes) yield bytes.subarray(at, at + dumpPieceBytes);
 }

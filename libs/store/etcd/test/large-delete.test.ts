@@ -1,5 +1,5 @@
 // Proves that the space of a large delete comes back after a restart, and that a dump can hold one of more than 4 GiB.
-import { concatBytes, must, putVarint } from "@keelson/base";
+import { concatBytes, lengthOfVarint, putVarint } from "@keelson/base";
 import { expect, test } from "vitest";
 import { eventsTag, framePrefixBytes } from "../src/dump.ts";
 import { Harness, key } from "./harness.ts";
@@ -34,7 +34,8 @@ test("a revision of more than 4 GiB is loaded as it arrives, although its length
   frameHead[framePrefixBytes] = eventsTag;
   putVarint(frameHead, framePrefixBytes + 1, 2 ** 32 + 100);
   new DataView(frameHead.buffer).setUint32(0, 106);
-  const records = must(chunks[at + 1], "the record follows").slice();
+  const recordStart = framePrefixBytes + 1 + lengthOfVarint(6_000_000);
+  const records = concatBytes(chunks.slice(at)).slice(recordStart, recordStart + 2_100_000);
   new DataView(records.buffer).setUint32(0, 100, true);
 
   const { state } = new Harness();

@@ -5,5 +5,6 @@ export { listedFileBytes } from "./log/entry-log.ts";
 export { FileCopy } from "./log/file-copy.ts";
 export { valueSpan } from "./key-value-bytes.ts";
 export { KeySorter } from "./key-sorter.ts";
+export { type PagedRun, pagedRunsBetween } from "./plain-runs.ts";
 export { isFiltered } from "./range-query.ts";
 export { decodeU32, encodeU32, writeNumber } from "./row-keys.ts";

@@ -13,6 +13,26 @@ import { StoredRevision, wholeBytesOf } from "./stored-revision.ts";
 /** Consecutive plain records, or one large revision, for `plainLength` and `plainPieces`. */
 export type PlainRun = { readonly revisions: number; readonly bytes: Uint8Array } | StoredRevision;
 
+/** Consecutive plain records of a known length. Most are a single piece, which is kept instead of being read again. */
+export interface PagedRun {
+  readonly revisions: number;
+  readonly length: number;
+  /** Each piece takes a step. It may be called several times. */
+  pieces(): Iterable<Uint8Array>;
+}
+
+/** The runs of `plainRunsBetween`, all in one form. It yields undefined where it pauses while it measures one. */
+export function* pagedRunsBetween(log: RevisionLog, from: number, to: number): Generator<PagedRun | void, void> {
+  for (const run of plainRunsBetween(log, from, to)) {
+    if (run instanceof StoredRevision) {
+      const length = yield* plainLength(run, log.stepSize);
+      yield { revisions: 1, length, pieces: () => plainPieces(run, length, log.stepSize) };
+    } else {
+      yield { revisions: run.revisions, length: run.bytes.length, pieces: () => [run.bytes] };
+    }
+  }
+}
+
 /** The readable revisions `from` to `to`. Iteration may continue across later writes. */
 export function* plainRunsBetween(log: RevisionLog, from: number, to: number): Generator<PlainRun, void> {
   for (let next = from; next <= to;) {
