@@ -333,9 +333,9 @@ built:
   - change: "`/configz`"
     source: { release: "1.36", pulls: [136044] }
     test: [libs/platform/process/src/z-pages.test.ts, "only a component with a configuration has /configz"]
-  - change: "rotated audit logs are kept for 366 days and 100 files by default, and a size of 0 turns rotation off"
+  - change: "an audit log size of 0 turns rotation off (unlike upstream, rotated logs stay unlimited by default)"
     source: { release: "1.36", pulls: [136478] }
-    test: [test/releases/api-operation.test.ts, "rotated audit logs are limited by default"]
+    test: [test/releases/api-operation.test.ts, "rotated audit logs are kept by default"]
   - change: "the API server's `--tls-curve-preferences`"
     source: { release: "1.36", pulls: [137115] }
     test: [test/releases/api-connections.test.ts, "--tls-curve-preferences limits the key exchange"]
