@@ -12,7 +12,11 @@ import { unknownFlags } from "./flags.ts";
 const blocks = shellBlocks();
 
 test("every shell block is valid bash", () => {
-  const invalid = blocks.filter(({ text }) => spawnSync("bash", ["-n"], { input: text }).status !== 0);
+  // One shell starts all the others, because a fork of this large process is slow.
+  const printStatuses = `while IFS= read -r -d '' block; do bash -n <<<"$block"; echo $?; done`;
+  const input = blocks.map(({ text }) => `${text}\0`).join("");
+  const statuses = spawnSync("bash", ["-c", printStatuses], { input, encoding: "utf8" }).stdout.split("\n");
+  const invalid = blocks.filter((_, i) => statuses[i] !== "0");
   expect(blocks.length).toBeGreaterThan(30);
   expect(invalid.map(({ place }) => place)).toEqual([]);
 });

@@ -396,10 +396,10 @@ built:
   - change: "calls of a webhook are spread over its Service's endpoints"
     source: { release: "1.37", pulls: [139237], gate: WebhookRoundTripLoadBalancing }
     test: [test/releases/api-operation.test.ts, "calls of a webhook are spread over its Service's endpoints"]
-  - change: "`matchLabelKeys` in topology spread constraints"
+  - change: "`matchLabelKeys` of a topology spread constraint are merged into its selector"
     source: { release: earlier, gate: MatchLabelKeysInPodTopologySpread }
     test: [test/releases/api-objects.test.ts, "matchLabelKeys of a spread constraint are merged"]
-  - change: "`matchLabelKeys` in topology spread constraints"
+  - change: "the scheduler spreads pods by `matchLabelKeys`"
     source: { release: earlier, gate: MatchLabelKeysInPodTopologySpread }
     test: [test/releases/scheduling.test.ts, "matchLabelKeys spreads a pod"]
   - change: "HTTP/2 connections of unauthenticated clients are closed"
