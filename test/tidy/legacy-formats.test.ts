@@ -1,5 +1,5 @@
-// Proves that the MVCC store reaches the earlier data formats through one file, and that the store asks for a member's
-// data format, or for a revision's size, only in the places listed here. Other code gets what differs from `Layout`.
+// Proves that one file tells the data formats apart and reaches the earlier ones, and that the store asks for a revision's
+// size only in the places listed here. Other code gets what differs between the formats from `Layout`.
 import { expect, test } from "vitest";
 import { isTest, readSources } from "./sources.ts";
 
@@ -18,22 +18,9 @@ const formatTest = new RegExp(
     String.raw`(?:[!=]==|\s[<>]=?)\s*[\w.#]*\b${formatNames}\b`,
     String.raw`\b(?:if|switch) \(!?[\w.#()]*\b${formatNames}\)`,
     String.raw`[!=]== "(?:inline|separate|sparse)"`,
+    String.raw`\bformat (?:[!=]==|[<>]=?) [1-4]\b`,
   ].join("|"),
 );
-
-/** The files that may ask for a data format, and why. */
-const formatTests: Readonly<Record<string, string>> = {
-  [`${mvcc}store-parts.ts`]: "chooses the layout",
-  [`${mvcc}table-format.ts`]: "encodes the format row",
-  [`${mvcc}log/log-layout.ts`]: "asserts that format 4 keeps its index",
-  [`${etcd}data-format.ts`]: "numbers the layouts",
-  [`${etcd}store-state.ts`]: "converts between formats, and subtracts the value log's freed bytes",
-  [`${etcd}state-instance.ts`]: "removes the files that no value log lists",
-  [`${etcd}log-maintenance.ts`]: "only format 4 must clear the values that a conversion left in free pages",
-  [`${etcd}copy/state-copies.ts`]: "only members with a value log exchange copies",
-  [`${etcd}copy/copy-loader.ts`]: "asserts that a copy has a value log",
-  [`${service}member/open-state.ts`]: "converts to the format that the flags ask for",
-};
 
 /** The files that may ask whether a revision is large, and why. */
 const sizeTests: Readonly<Record<string, string>> = {
@@ -43,22 +30,26 @@ const sizeTests: Readonly<Record<string, string>> = {
   [`${service}member/archive/unsealed-batch.ts`]: "a batch is sorted in memory, and a large revision by its index",
 };
 
+/** An assertion decides nothing, so it may name a format. */
+const assertions = /^ *assert\(.*\);$/gm;
+
 function filesWith(pattern: RegExp): readonly string[] {
   return sources
-    .filter(({ text }) => pattern.test(text))
+    .filter(({ text }) => pattern.test(text.replaceAll(assertions, "")))
     .map(({ path }) => path)
     .toSorted();
 }
 
 test("only one file imports the folder legacy", () => {
   const importers = sources.filter(({ imports }) => imports.some((specifier) => specifier.includes("/legacy/")));
-  expect(importers.map(({ path }) => path)).toEqual([`${mvcc}store-parts.ts`]);
+  expect(importers.map(({ path }) => path)).toEqual([`${mvcc}data-format.ts`]);
 });
 
 test.each([
   "if (state.dataFormat < 4) return;",
   "const isNew = 4 === state.dataFormat;",
   "switch (store.valueLayout) {",
+  "if (converter.format === 4) return;",
   "if (!store.valueLog) return;",
   "store.valueLog?.freedBytes",
   'const { valueLayout: layout } = store; return layout === "inline";',
@@ -66,8 +57,8 @@ test.each([
   expect(code).toMatch(formatTest);
 });
 
-test("only the listed files ask for a data format", () => {
-  expect(filesWith(formatTest)).toEqual(Object.keys(formatTests).toSorted());
+test("only one file asks for a data format", () => {
+  expect(filesWith(formatTest)).toEqual([`${mvcc}data-format.ts`]);
 });
 
 test("only the listed files ask whether a revision is large", () => {

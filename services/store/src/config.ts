@@ -2,6 +2,7 @@
 // problems at once.
 import type { DataFormat } from "@keelson/etcd";
 import type { HistoryIndexKind } from "@keelson/mvcc";
+import { hasHistoryIndex } from "@keelson/mvcc/internal";
 import { parseDuration } from "@keelson/base";
 import { bcryptCosts } from "@keelson/ports";
 import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
@@ -154,10 +155,14 @@ function effectiveValues(parsed: Readonly<Record<string, unknown>>, given: Reado
   return Object.fromEntries(entries) as Values;
 }
 
+function historyIndexOf(values: Values): HistoryIndexKind | undefined {
+  return (["sparse", "full"] as const).find((kind) => kind === values["history-index"]);
+}
+
 function dataFormatOf(values: Values, problems: string[]): DataFormat | undefined {
   const format = ([1, 2, 3, 4] as const).find((number) => String(number) === values["data-format"]);
-  const index = values["history-index"];
-  if (format !== undefined && index === (format === 1 ? "sparse" : "full"))
+  const index = historyIndexOf(values);
+  if (format !== undefined && index !== undefined && !hasHistoryIndex(format, index))
     problems.push(`--history-index=${index} contradicts --data-format=${format}`);
   return format;
 }
@@ -210,7 +215,7 @@ function build(values: Values, given: ReadonlySet<string>, findings: Findings): 
     maxLearners: values["max-learners"],
     heartbeatMs,
     electionMs,
-    historyIndex: (["sparse", "full"] as const).find((kind) => kind === values["history-index"]),
+    historyIndex: historyIndexOf(values),
     dataFormat: dataFormatOf(values, problems),
     snapshotCount: values["snapshot-count"],
     snapshotCatchupEntries: values["snapshot-catchup-entries"],

@@ -15,9 +15,9 @@ import type {
   StorageSizes,
   StoredRevision,
 } from "@keelson/mvcc";
+import type { DataFormat, FormatConverter } from "@keelson/mvcc/internal";
 import type { authpb, etcdserverpb, storepb } from "@keelson/wire";
 import type { StateCopies } from "./copy/state-copies.ts";
-import type { DataFormat } from "./data-format.ts";
 import type { DatabaseLoader } from "./database/database-loader.ts";
 import type { LogMaintenance } from "./log-maintenance.ts";
 import type { Permissions } from "./permissions.ts";
@@ -288,6 +288,7 @@ export interface StoreState {
   /** Converts the index in steps. The caller flushes after each step and applies nothing until the last. */
   reindex(kind: HistoryIndexKind): Iterable<void>;
   readonly dataFormat: DataFormat;
+  readonly converter: FormatConverter;
   readonly logMaintenance: LogMaintenance;
   /**
    * Converts the tables in steps, between which the caller flushes. Nothing else may change the state until the last

@@ -3,8 +3,6 @@ import { text, utf8 } from "@keelson/base";
 import type { MvccStore, Steps } from "@keelson/mvcc";
 import type { OrderedTable } from "@keelson/ports";
 
-/** This row of the root table exists from the start of a conversion until the next defragmentation in format 4. */
-const convertedKey = utf8("converted");
 /** This row holds `walPurgedRevision`. The root table is the member's own, so no snapshot changes it. */
 const walPurgedKey = utf8("wal-purged");
 
@@ -12,7 +10,7 @@ const walPurgedKey = utf8("wal-purged");
 export interface MaintainedState {
   store(): MvccStore;
   root(): OrderedTable;
-  write(body: () => void): void;
+  write<T>(body: () => T): T;
 }
 
 export class LogMaintenance {
@@ -27,11 +25,6 @@ export class LogMaintenance {
     return this.#state.store().reclaimer.isPurging;
   }
 
-  /** True if the database has format 4, but its free pages may have values from a time in another format. */
-  get hasValuesInFreePages(): boolean {
-    return this.#state.store().valueLog !== undefined && this.#state.root().get(convertedKey) !== undefined;
-  }
-
   /** The WAL has no value of the erasures up to this revision. This holds in every format. */
   get walPurgedRevision(): number {
     const row = this.#state.root().get(walPurgedKey);
@@ -40,15 +33,6 @@ export class LogMaintenance {
 
   walPurged(revision: number): void {
     this.#state.write(() => this.#state.root().put(walPurgedKey, utf8(String(revision))));
-  }
-
-  /** Call it before the tables are copied into another format. */
-  converting(): void {
-    this.#state.write(() => this.#state.root().put(convertedKey, Uint8Array.of(1)));
-  }
-
-  defragmented(): void {
-    this.#state.write(() => this.#state.root().delete(convertedKey));
   }
 
   /** Does one step of rewriting files. Returns false if there was nothing to do, or the disk has no room for it. */

@@ -49,7 +49,7 @@ export {
 } from "./request-checks.ts";
 export type { DatabaseLoader } from "./database/database-loader.ts";
 export { type DatabaseStatus, readDatabaseStatus } from "./database/database-status.ts";
-export type { DataFormat } from "./data-format.ts";
+export type { DataFormat } from "@keelson/mvcc/internal";
 export { badDump, DumpFrames } from "./dump-frames.ts";
 export { restoredPosition } from "./new-history.ts";
 export { isSnapshotBlock, snapshotBlockBytes, snapshotDigestBytes } from "./snapshot-file.ts";

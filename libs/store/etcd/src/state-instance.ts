@@ -2,15 +2,8 @@
 // the current one, and a loader fills a second one beside it.
 import type { AppError } from "@keelson/base";
 import type { OrderedStorage } from "@keelson/ports";
-import {
-  clearTables,
-  type Generation,
-  type HistoryIndexKind,
-  MvccStore,
-  openTables,
-  type StepSize,
-  type ValueLayout,
-} from "@keelson/mvcc";
+import { clearTables, type Generation, MvccStore, openTables, type StepSize } from "@keelson/mvcc";
+import type { TableLayout } from "@keelson/mvcc/internal";
 import { AlarmStore } from "./alarm-store.ts";
 import { AuthStore } from "./auth-store.ts";
 import { ReceivedFiles } from "./copy/received-files.ts";
@@ -30,10 +23,8 @@ export interface StateInstance {
   isReplaced: boolean;
 }
 
-export interface StateOptions {
-  /** These two apply only to empty tables. */
-  readonly historyIndex?: HistoryIndexKind;
-  readonly valueLayout?: ValueLayout;
+/** The layout applies only to empty tables. */
+export interface StateOptions extends Partial<TableLayout> {
   readonly stepSize: StepSize | undefined;
   readonly onDamage?: ((error: AppError) => void) | undefined;
 }
@@ -74,7 +65,7 @@ export function clearState(storage: OrderedStorage, generation: Generation): voi
 export function removeLeftovers(storage: OrderedStorage, { generation, store }: StateInstance): void {
   const { files } = store.tables;
   if (files === undefined) return;
-  const stray = store.valueLog?.strayFiles() ?? files.list();
+  const stray = store.valueLog.strayFiles();
   if (stray.length > 0) storage.write(() => stray.forEach((name) => files.remove(name)));
   if (storage.files?.list().length !== files.list().length)
     storage.write(() => new ReceivedFiles(storage, otherGeneration(generation)).clearAllElse());

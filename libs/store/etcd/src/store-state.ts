@@ -29,6 +29,7 @@ import {
   type StorageSizes,
   type StoredRevision,
 } from "@keelson/mvcc";
+import { type DataFormat, FormatConverter, type TableLayout } from "@keelson/mvcc/internal";
 import type { etcdserverpb, storepb } from "@keelson/wire";
 import type {
   ApplyResult,
@@ -49,7 +50,6 @@ import type {
 import { StateCopies } from "./copy/state-copies.ts";
 import { DatabaseLoader } from "./database/database-loader.ts";
 import { databaseOf } from "./database/write-database.ts";
-import { type DataFormat, dataFormatOf, dataFormats, formatWithIndex, type TableLayout } from "./data-format.ts";
 import { readDowngradeTarget } from "./downgrade-target.ts";
 import { dumpState } from "./dump.ts";
 import { DumpLoader } from "./dump-loader.ts";
@@ -58,7 +58,7 @@ import { ok, refused } from "./errors.ts";
 import { hashSteps } from "./hash-kv.ts";
 import { heldSteps } from "./held-reads.ts";
 import { convertStepBytes } from "./limits.ts";
-import { LogMaintenance } from "./log-maintenance.ts";
+import { LogMaintenance, type MaintainedState } from "./log-maintenance.ts";
 import { Pin, readTxnSteps } from "./pinned-revision.ts";
 import { answerRange, queryOf, revisionError } from "./range-request.ts";
 import type { SessionView } from "./sessions/session-table.ts";
@@ -96,11 +96,13 @@ export function* openStoreState(options: StoreStateOptions): Steps<StoreState> {
 class StateMachine implements StoreState, DeferredChanges {
   readonly #storage: OrderedStorage;
   readonly #onDamage: StoreStateOptions["onDamage"];
-  readonly logMaintenance = new LogMaintenance({
+  readonly #access: MaintainedState = {
     store: () => this.#state.store,
     root: () => this.#storage.table("root"),
     write: (body) => this.#write(body),
-  });
+  };
+  readonly logMaintenance = new LogMaintenance(this.#access);
+  readonly converter = new FormatConverter({ ...this.#access, copyTo: (layout) => this.#copyTo(layout) });
   readonly copies: StateCopies;
   #state: StateInstance;
   #applier: EntryApplier;
@@ -117,7 +119,7 @@ class StateMachine implements StoreState, DeferredChanges {
     this.#state = openState(storage, currentGeneration(storage), { stepSize, onDamage });
     removeLeftovers(storage, this.#state);
     // A conversion to an earlier format may have been interrupted.
-    if (this.logMaintenance.hasValuesInFreePages) clearState(storage, otherGeneration(this.#state.generation));
+    if (this.converter.hasValuesInFreePages) clearState(storage, otherGeneration(this.#state.generation));
     this.#applier = new EntryApplier(this.#state, this.#mustPause);
   }
 
@@ -296,24 +298,19 @@ class StateMachine implements StoreState, DeferredChanges {
   }
 
   reindex(kind: HistoryIndexKind): Generator<void, void> {
-    return this.convert(formatWithIndex(this.dataFormat, kind));
+    return this.convert(this.converter.formatWithIndex(kind));
   }
 
   get dataFormat(): DataFormat {
-    return dataFormatOf(this.#state.store);
+    return this.converter.format;
   }
 
-  *convert(format: DataFormat): Generator<void, void> {
-    const layout = dataFormats[format];
-    if (layout.valueLayout !== this.#state.store.valueLayout) return yield* this.#copyTo(layout);
-    const steps = this.#state.store.reindex(layout.historyIndex);
-    while (this.#write(() => steps.next().done !== true)) yield;
-    yield; // the caller flushes the last step too
+  convert(format: DataFormat): Generator<void, void> {
+    return this.converter.convert(format);
   }
 
   /** Loads a dump of the state into the other generation, so that an interruption leaves the current one as it is. */
   *#copyTo(layout: TableLayout): Generator<void, void> {
-    this.logMaintenance.converting();
     const firstRevision = this.#state.store.meta().sweptRevision;
     const loader = new DumpLoader(this.#loadTarget(), this.#createSibling(layout), { firstRevision });
     try {
@@ -329,7 +326,6 @@ class StateMachine implements StoreState, DeferredChanges {
     } finally {
       loader.abort(); // does nothing after `finish`
     }
-    yield;
   }
 
   dump(): StateDump {
@@ -394,7 +390,7 @@ class StateMachine implements StoreState, DeferredChanges {
   sizes(): StorageSizes {
     const { liveBytes, keyCount, replacedBytes, valueLog } = this.#state.store;
     const { totalBytes, usedBytes } = this.#storage.size();
-    return { totalBytes, usedBytes: usedBytes - (valueLog?.freedBytes ?? 0), replacedBytes, liveBytes, keys: keyCount };
+    return { totalBytes, usedBytes: usedBytes - valueLog.freedBytes, replacedBytes, liveBytes, keys: keyCount };
   }
 
   flush(when?: FlushTime): Promise<void> {

@@ -1,14 +1,17 @@
 // Where a store keeps its values, its records and its index of past changes. The store is written for data format 4
-// (log/log-layout.ts). Formats 1 to 3 implement the same interface in legacy/, which only store-parts.ts imports.
-import type { HistoryIndex, HistoryIndexKind } from "./history-index.ts";
-import type { EntryLog } from "./log/entry-log.ts";
+// (log/log-layout.ts). Formats 1 to 3 implement the same interface in legacy/, which only data-format.ts imports.
+import type { TableFormat } from "./data-format.ts";
+import type { DeletionPlace, HistoryIndex, HistoryIndexKind } from "./history-index.ts";
+import type { DamageListener } from "./log/entry-log.ts";
+import type { LogFile } from "./log/log-file.ts";
 import type { Reclaimer } from "./log/reclaimer.ts";
-import type { RangeTombstones } from "./range-tombstones.ts";
+import type { RangeTombstone, RangeTombstones } from "./range-tombstones.ts";
 import type { Segment } from "./segment.ts";
-import type { Steps } from "./steps.ts";
-import type { TableFormat } from "./table-format.ts";
+import type { Steps, StepSize } from "./steps.ts";
 import type { Tables } from "./tables.ts";
 import type { ValueStore } from "./value-store.ts";
+
+export type LayoutOptions = { readonly stepSize: StepSize; readonly onDamage?: DamageListener | undefined };
 
 export interface Layout {
   readonly tables: Tables;
@@ -16,17 +19,31 @@ export interface Layout {
   readonly records: RecordStore;
   readonly history: HistoryIndex;
   readonly rangeTombstones: RangeTombstones;
-  /** Whether a large delete may write a range tombstone. Otherwise there never is one. */
-  readonly defersDeletes: boolean;
-  /** The value log. The earlier formats have none, and so exchange no copies. */
-  readonly valueLog: EntryLog | undefined;
-  /** The background work on the value log. Without one, it never has any. */
+  readonly valueLog: ValueLog;
+  /** The background work on the value log. */
   readonly reclaimer: Pick<Reclaimer, keyof Reclaimer>;
+  /** Deletes one of the many keys of a range. `previous` is what this returned for the key before it. */
+  deleteInBulk(key: Uint8Array, place: DeletionPlace, previous?: RangeTombstone): RangeTombstone | undefined;
   /** What the format row must say now. */
   format(): TableFormat;
   /** Converts the history index. `segments` are all that the sweep has left, and `revision` is the store's. */
   reindex(kind: HistoryIndexKind, segments: Iterable<Segment>, revision: number): Steps;
 }
+
+/** The files of the value log, as the state machine sees them. The earlier formats have none, and exchange only dumps. */
+export interface ValueLog {
+  /** The bytes of freed entries that the files still have. */
+  readonly freedBytes: number;
+  /** The files that a crash has left beside the manifest. */
+  strayFiles(): readonly string[];
+  /** What to ask of a leader; empty for a dump. `offer` gets the log's file names, and returns those not to be sent. */
+  copyRequest(offer: (own: readonly string[]) => string[]): Uint8Array;
+  /** Answers another member's request. Undefined if that member must get a dump. */
+  filesToCopy(request: Uint8Array): FilesToCopy | undefined;
+}
+
+/** All files of the log, and the names of those that the receiver has. */
+export type FilesToCopy = { readonly files: readonly LogFile[]; readonly offered: ReadonlySet<string> };
 
 /**
  * The bytes of the revisions' records. A segment has a row in the table `events`, under its first revision. The events

@@ -18,7 +18,7 @@ export type { SegmentLoader } from "./segment-loader.ts";
 export { runAtOnce, StepMeter, type Steps, type StepSize } from "./steps.ts";
 export { decodeU64, encodeU64 } from "./row-keys.ts";
 export { countRecords, lastOf, type LoggedEvent, recordsBetween, type Segment } from "./segment.ts";
-export type { ValueLayout } from "./table-format.ts";
+export type { ValueLayout } from "./data-format.ts";
 export { clearTables, currentGeneration, openTables, setCurrentGeneration } from "./tables.ts";
 export type { Generation, Tables } from "./tables.ts";
 export type { LeaseChange, PutInput, TxnOptions, TxnOrigin } from "./write-txn.ts";

@@ -7,6 +7,7 @@ import { assert, crc32c, emptyBytes, text, utf8 } from "@keelson/base";
 import { mvccpb, storepb } from "@keelson/wire";
 import { storedSegmentsBetween } from "./changes.ts";
 import type { RevisionRecord } from "./contract.ts";
+import { newestLayout, openLayout, readFormat, type ValueLayout, writeFormat } from "./data-format.ts";
 import { eraseSteps, type Erasure } from "./erase.ts";
 import type { RevisionLog } from "./revision-log.ts";
 import type { PastView } from "./history.ts";
@@ -17,11 +18,10 @@ import { defaultStepSize } from "./limits.ts";
 import { SegmentLoader } from "./segment-loader.ts";
 import type { Steps, StepSize } from "./steps.ts";
 import { openTables, type Generation, type Tables } from "./tables.ts";
-import { newestLayout, openParts, type StoreParts } from "./store-parts.ts";
+import { openParts, type StoreParts } from "./store-parts.ts";
 import type { StoredRevision } from "./stored-revision.ts";
 import { sweepSteps } from "./sweep.ts";
 import { keyOf, modRevisionOf, summaryOf } from "./key-value-bytes.ts";
-import { readFormat, type ValueLayout, writeFormat } from "./table-format.ts";
 import { undoEvents } from "./undo-log.ts";
 import type { DamageListener } from "./log/entry-log.ts";
 import {
@@ -45,7 +45,6 @@ export class MvccStore {
   readonly tables: Tables;
   readonly log: RevisionLog;
   readonly valueLayout: ValueLayout;
-  /** Undefined before data format 4. */
   readonly valueLog: StoreParts["valueLog"];
   readonly reclaimer: StoreParts["reclaimer"];
   readonly #parts: StoreParts;
@@ -78,7 +77,7 @@ export class MvccStore {
     const row = stored.meta.get(metaKey);
     const format = row === undefined ? { historyIndex, fullUpTo: 0, valueLayout } : readFormat(stored);
     this.valueLayout = format.valueLayout;
-    this.#parts = openParts(stored, format, { stepSize, onDamage });
+    this.#parts = openParts(openLayout(stored, format, { stepSize, onDamage }), stepSize);
     this.tables = this.#parts.tables;
     const meta = row === undefined ? freshMeta : storepb.MetaRow.decode(row);
     const heads = new Map<string, number>();

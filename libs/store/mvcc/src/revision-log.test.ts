@@ -10,6 +10,7 @@ import type { RevisionLog } from "./revision-log.ts";
 import { pageBytes, pageHeadBytes } from "./legacy/limits.ts";
 import { defaultStepSize } from "./limits.ts";
 import { lastOf } from "./segment.ts";
+import { openLayout } from "./data-format.ts";
 import { openParts } from "./store-parts.ts";
 import { openTables } from "./tables.ts";
 
@@ -23,7 +24,7 @@ const planned: fc.Arbitrary<Planned> = fc.record({
 /** In this format, writing a revision changes no table until `settle`. */
 function logOf(storage: MemoryStorage): RevisionLog {
   const format = { valueLayout: "inline", historyIndex: "sparse", fullUpTo: 0 } as const;
-  return openParts(openTables(storage, "a"), format, { stepSize: defaultStepSize }).log;
+  return openParts(openLayout(openTables(storage, "a"), format, { stepSize: defaultStepSize }), defaultStepSize).log;
 }
 
 function write(log: RevisionLog, revision: number, hash: number, { value, keys }: Planned): number {

@@ -7,6 +7,7 @@
 import { assert, crc32c, emptyBytes, keyAfter, must } from "@keelson/base";
 import { resourceOfKey } from "@keelson/wire";
 import type { KeyBounds } from "./contract.ts";
+import type { DeletionPlace } from "./history-index.ts";
 import { copyOfKey, keyOf, type KeyValueFields, type KeyValueSummary, summaryOf } from "./key-value-bytes.ts";
 import { liveBytesPerKey } from "./limits.ts";
 import type { RangeTombstone } from "./range-tombstones.ts";
@@ -131,10 +132,9 @@ export class WriteTxn {
     for (let next = from; ;) {
       const page: Uint8Array[] = [];
       this.#parts.tables.current.visit(next, to, (stored) => page.push(stored) < limit);
-      const isDeferred = this.#parts.defersDeletes && page.length === limit;
       for (const value of page) {
         const key = copyOfKey(value);
-        if (isDeferred) covering = this.#parts.rangeTombstones.delete(key, this.#revision, covering);
+        if (page.length === limit) covering = this.#parts.deleteInBulk(key, this.#place, covering);
         else this.#deleteRows(key);
         this.#recordDeletion(key, value);
         yield value;
@@ -177,6 +177,10 @@ export class WriteTxn {
     return must(this.#segment.first, "a record is open");
   }
 
+  get #place(): DeletionPlace {
+    return { revision: this.#revision, first: this.#segmentFirst };
+  }
+
   #current(key: Uint8Array): KeyValueSummary | undefined {
     const stored = this.#parts.tables.current.get(key);
     return stored && summaryOf(stored);
@@ -199,7 +203,7 @@ export class WriteTxn {
 
   #deleteRows(key: Uint8Array): void {
     this.#parts.tables.current.delete(key);
-    this.#parts.history.addDeletion(key, { revision: this.#revision, first: this.#segmentFirst });
+    this.#parts.history.addDeletion(key, this.#place);
   }
 
   /** Returns the event's copy of the key, which a table may keep. */

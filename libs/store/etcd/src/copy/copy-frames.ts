@@ -4,14 +4,13 @@
 //
 // Numbers are big-endian. The checksum is the CRC-32C of the kinds and payloads of all frames up to this one. The first
 // frame is empty, which no dump's is, so the first four bytes tell a copy from a dump.
+//
+// A change to these frames needs a new `copyVersion` (log/entry-log.ts of @keelson/mvcc).
 import { crc32c, emptyBytes } from "@keelson/base";
 import type { Steps } from "@keelson/mvcc";
 import { type ArrivingBytes, decodeU32 } from "@keelson/mvcc/internal";
 import { badDump } from "../dump-frames.ts";
 import { copyFrameBytesMax } from "../limits.ts";
-
-/** Members exchange a copy only if they agree on this. It changes with this stream, and with the layout of any row or file. */
-export const copyVersion = 1;
 
 export const frameKinds = {
   begin: 1,

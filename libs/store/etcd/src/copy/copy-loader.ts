@@ -61,8 +61,9 @@ export class CopyLoader implements StateLoader {
     if (this.#unusableFiles > 0) throw badDump(`${this.#unusableFiles} files of an earlier transfer cannot be reused`);
     const { stepSize } = this.#options.current.store.log;
     const { store, leases } = openState(this.#storage, this.#options.generation, { stepSize });
+    assert(store.valueLayout === "log", "a copy has data format 4");
     // Opening the state has checked that no file is missing.
-    assert(store.valueLog?.strayFiles().length === 0, "a copy has only the files of its manifest");
+    assert(store.valueLog.strayFiles().length === 0, "a copy has only the files of its manifest");
     while (store.isInterrupted) {
       this.#storage.write(() => leases.reattach(store.undoStep()));
       yield;

@@ -3,14 +3,12 @@
 //
 // A file's name only suggests that two members have the same file: it is made of a counter and a CRC, and values that end
 // in their own CRC give different files the same name. So a file is reused only if both sides find the same SHA-256.
-import { AppError, emptyBytes } from "@keelson/base";
+import { AppError } from "@keelson/base";
 import type { OrderedStorage, Sha256 } from "@keelson/ports";
-import { storepb } from "@keelson/wire";
 import type { StateDump, StateLoader } from "../contract.ts";
 import { positionOf } from "../dump.ts";
 import { heldChunks } from "../held-reads.ts";
 import { clearState, type LoadTarget, otherGeneration, type StateInstance } from "../state-instance.ts";
-import { copyVersion } from "./copy-frames.ts";
 import { CopyLoader } from "./copy-loader.ts";
 import { ReceivedFiles } from "./received-files.ts";
 import { pinCopy, type PinnedCopy } from "./write-copy.ts";
@@ -38,22 +36,21 @@ export class StateCopies {
 
   /** What this member asks of a leader. It is empty in an earlier format, which the member must keep. */
   request(): Uint8Array {
-    const { valueLog } = this.#state.current().store;
-    if (valueLog === undefined) return emptyBytes;
-    const own = valueLog.files.map(({ name }) => name).filter((name) => !this.#unusable.has(name));
-    const offeredFiles = this.#state.sha256 === undefined ? [] : [...this.#received.list(), ...own];
-    return storepb.CopyRequest.encode({ version: copyVersion, offeredFiles });
+    const { current, sha256 } = this.#state;
+    return current().store.valueLog.copyRequest((own) =>
+      sha256 === undefined ? [] : [...this.#received.list(), ...own.filter((name) => !this.#unusable.has(name))],
+    );
   }
 
   /** The state as it is now, for the member that made the request. Undefined if that member must get a dump. */
   read(request: Uint8Array): StateDump | undefined {
     const state = this.#state.current();
-    const { version, offeredFiles } = storepb.CopyRequest.decode(request);
-    if (version !== copyVersion || state.store.valueLog === undefined) return undefined;
+    const toCopy = state.store.valueLog.filesToCopy(request);
+    if (toCopy === undefined) return undefined;
     const snapshot = this.#prefersDump ? undefined : this.#state.storage.snapshot?.();
     this.#prefersDump = false;
     if (snapshot === undefined) return undefined;
-    const copy = pinCopy(state, snapshot, { offered: new Set(offeredFiles), sha256: this.#state.sha256 });
+    const copy = pinCopy(state, snapshot, { ...toCopy, sha256: this.#state.sha256 });
     this.#pinned.add(copy);
     const chunks = heldChunks(copy, this.#reportingErrors(copy.chunks), () => this.#release(copy));
     return { ...positionOf(state.store.meta()), chunks };

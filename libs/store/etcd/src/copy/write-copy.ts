@@ -2,7 +2,7 @@
 // tables travel as rows, so nothing in the database's free pages does. They go first, because their snapshot makes the
 // database grow, while a held file only stays.
 import { must, utf8 } from "@keelson/base";
-import { FileCopy, GrowingBytes } from "@keelson/mvcc/internal";
+import { FileCopy, type FilesToCopy, GrowingBytes } from "@keelson/mvcc/internal";
 import type { Sha256, TableEntry, TablesSnapshot } from "@keelson/ports";
 import { storepb } from "@keelson/wire";
 import { copyPieceBytes, copyRowsBytes } from "../limits.ts";
@@ -16,9 +16,7 @@ export interface PinnedCopy {
   isReplaced: boolean;
 }
 
-export interface Reuse {
-  /** The names of the files that the receiver has. */
-  readonly offered: ReadonlySet<string>;
+export interface CopyPlan extends FilesToCopy {
   /** Without it every file is sent. */
   readonly sha256: (() => Sha256) | undefined;
 }
@@ -27,10 +25,10 @@ export interface Reuse {
 export function pinCopy(
   { generation, store }: StateInstance,
   snapshot: TablesSnapshot,
-  { offered, sha256 }: Reuse,
+  { files: logFiles, offered, sha256 }: CopyPlan,
 ): PinnedCopy {
   const stored = must(store.tables.files, "format 4 has files");
-  const files = must(store.valueLog, "format 4 has a log").files.map((file) => {
+  const files = logFiles.map((file) => {
     const row = file.toRow();
     return { name: file.name, row, copy: new FileCopy(row, stored) };
   });

@@ -3,19 +3,18 @@
 //   3: a value of 1 KiB or more has rows of its own, and a smaller previous one is a difference (value-rows.ts)
 //   2: the current table and the events hold whole key-values
 //   1: the same, and every change has a history row (segment-history-index.ts)
-import { assert, must } from "@keelson/base";
-import type { Layout, RecordStore } from "../layout.ts";
+import { assert, emptyBytes, must } from "@keelson/base";
+import type { Layout, LayoutOptions, RecordStore } from "../layout.ts";
 import { RangeTombstones } from "../range-tombstones.ts";
 import { encodeU64 } from "../row-keys.ts";
-import type { StepSize } from "../steps.ts";
-import type { TableFormat } from "../table-format.ts";
+import type { TableFormat } from "../data-format.ts";
 import type { Tables } from "../tables.ts";
 import type { ValueStore } from "../value-store.ts";
 import { rowSegmentBytes } from "./limits.ts";
 import { SegmentHistoryIndex } from "./segment-history-index.ts";
 import { ValueRows } from "./value-rows.ts";
 
-export function openLegacyLayout(tables: Tables, format: TableFormat, stepSize: StepSize): Layout {
+export function openLegacyLayout(tables: Tables, format: TableFormat, { stepSize }: LayoutOptions): Layout {
   const { valueLayout } = format;
   const history = new SegmentHistoryIndex(tables, format);
   return {
@@ -24,8 +23,17 @@ export function openLegacyLayout(tables: Tables, format: TableFormat, stepSize: 
     values: valueLayout === "separate" ? new ValueRows(tables.values, stepSize) : inlineValues,
     records: recordRows(tables),
     rangeTombstones: new RangeTombstones(tables),
-    defersDeletes: false,
-    valueLog: undefined,
+    deleteInBulk: (key, place) => {
+      tables.current.delete(key);
+      history.addDeletion(key, place);
+      return undefined;
+    },
+    valueLog: {
+      freedBytes: 0,
+      strayFiles: () => tables.files?.list() ?? [],
+      copyRequest: () => emptyBytes,
+      filesToCopy: () => undefined,
+    },
     reclaimer: idleReclaimer,
     format: () => ({ valueLayout, historyIndex: history.kind, fullUpTo: history.fullUpTo }),
     reindex: (kind, segments, revision) => history.convert(kind, segments, revision),

@@ -7,7 +7,7 @@ import { keyOf, versionOf } from "../key-value-bytes.ts";
 import { decodeU64, encodeU64, historyKey } from "../row-keys.ts";
 import type { Segment } from "../segment.ts";
 import type { Steps } from "../steps.ts";
-import type { TableFormat } from "../table-format.ts";
+import type { TableFormat } from "../data-format.ts";
 import type { Tables } from "../tables.ts";
 import { reindexStepSegments } from "./limits.ts";
 

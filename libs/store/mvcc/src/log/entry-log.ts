@@ -11,8 +11,9 @@
 //   5. After `settle`, every live entry is in a file, and the manifest lists exactly those files.
 import { type AppError, assert, concatBytes, must, prefixEnd } from "@keelson/base";
 import type { OrderedTable, StorageFiles } from "@keelson/ports";
-import { ByteReader } from "@keelson/wire";
+import { ByteReader, storepb } from "@keelson/wire";
 import { firstPassing } from "../binary-search.ts";
+import type { FilesToCopy, ValueLog } from "../layout.ts";
 import { logFileBytes, logFileEntriesMax } from "../limits.ts";
 import { decodeU64, encodeU64 } from "../row-keys.ts";
 import { generalAdvice } from "./damage-advice.ts";
@@ -23,6 +24,8 @@ import { damagedFile, fileName, type FileSource, LogFile, readFacts, slotBytes }
 const filePrefix = Uint8Array.of(3);
 /** This row holds the next ID, the next sequence number, `purgedRevision` and `scrubbedId`. */
 const countersKey = Uint8Array.of(4);
+/** Members exchange a copy only if they agree on this. It changes with a copy's frames, and with the layout of any row or file. */
+const copyVersion = 1;
 
 /** Is told of a damaged file, before the read that found it throws. */
 export type DamageListener = (error: AppError) => void;
@@ -35,7 +38,7 @@ export function listedFileBytes(manifest: OrderedTable): number {
   return bytes;
 }
 
-export class EntryLog {
+export class EntryLog implements ValueLog {
   /** The files were marked to be purged for the erasures up to this revision. */
   purgedRevision = 0;
   /** The check for damage continues after this ID. */
@@ -102,6 +105,16 @@ export class EntryLog {
   strayFiles(): readonly string[] {
     const known = new Set(this.#files.map(({ name }) => name));
     return this.#storage.list().filter((name) => !known.has(name));
+  }
+
+  copyRequest(offer: (own: readonly string[]) => string[]): Uint8Array {
+    const offeredFiles = offer(this.#files.map(({ name }) => name));
+    return storepb.CopyRequest.encode({ version: copyVersion, offeredFiles });
+  }
+
+  filesToCopy(request: Uint8Array): FilesToCopy | undefined {
+    const { version, offeredFiles } = storepb.CopyRequest.decode(request);
+    return version === copyVersion ? { files: this.#files, offered: new Set(offeredFiles) } : undefined;
   }
 
   /** Copies the bytes into the log, and returns their ID. */

@@ -2,17 +2,16 @@
 import { assert, must } from "@keelson/base";
 import { deferringTables } from "../deferring-tables.ts";
 import { HistoryIndex } from "../history-index.ts";
-import type { Layout } from "../layout.ts";
+import type { Layout, LayoutOptions } from "../layout.ts";
 import { RangeTombstones } from "../range-tombstones.ts";
-import type { StepSize } from "../steps.ts";
 import type { Tables } from "../tables.ts";
 import { adviceFor } from "./damage-advice.ts";
-import { type DamageListener, EntryLog } from "./entry-log.ts";
+import { EntryLog } from "./entry-log.ts";
 import { LoggedRecords } from "./logged-records.ts";
 import { LoggedValues } from "./logged-values.ts";
 import { Reclaimer } from "./reclaimer.ts";
 
-export function openLogLayout(stored: Tables, stepSize: StepSize, onDamage: DamageListener | undefined): Layout {
+export function openLogLayout(stored: Tables, { stepSize, onDamage }: LayoutOptions): Layout {
   const rangeTombstones = new RangeTombstones(stored);
   const tables = deferringTables(stored, rangeTombstones);
   const valueLog = new EntryLog(tables.meta, must(tables.files, "a storage of data format 4 has files"), onDamage);
@@ -24,7 +23,7 @@ export function openLogLayout(stored: Tables, stepSize: StepSize, onDamage: Dama
     valueLog,
     reclaimer: new Reclaimer(valueLog, stepSize),
     rangeTombstones,
-    defersDeletes: true,
+    deleteInBulk: (key, { revision }, previous) => rangeTombstones.delete(key, revision, previous),
     values: new LoggedValues(valueLog, tables),
     history: new HistoryIndex(tables),
     format: () => ({ valueLayout: "log", historyIndex: "sparse", fullUpTo: 0 }),
