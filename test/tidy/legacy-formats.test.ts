@@ -1,10 +1,9 @@
-// Proves that one file tells the data formats apart and reaches the earlier ones, and that the store asks for a revision's
-// size only in the places listed here. Other code gets what differs between the formats from `Layout`.
+// Proves that one file tells the data formats apart and reaches the earlier ones, and that only the reader of revisions
+// asks whether one is large. Other code gets what differs between the formats from `Layout`.
 import { expect, test } from "vitest";
 import { isTest, readSources } from "./sources.ts";
 
 const mvcc = "libs/store/mvcc/src/";
-const etcd = "libs/store/etcd/src/";
 const service = "services/store/src/";
 const sources = [...readSources("libs/store/"), ...readSources(service)].filter(
   ({ path }) => !isTest(path) && !path.includes("/test/") && !path.startsWith(`${mvcc}legacy/`),
@@ -21,14 +20,6 @@ const formatTest = new RegExp(
     String.raw`\bformat (?:[!=]==|[<>]=?) [1-4]\b`,
   ].join("|"),
 );
-
-/** The files that may ask whether a revision is large, and why. */
-const sizeTests: Readonly<Record<string, string>> = {
-  [`${mvcc}stored-revision.ts`]: "is the reader of revisions",
-  [`${mvcc}plain-runs.ts`]: "a dump's frame begins with its checksum, so one that cannot be held is read twice",
-  [`${etcd}apply.ts`]: "watchers share a small revision's decoded events",
-  [`${service}member/archive/unsealed-batch.ts`]: "a batch is sorted in memory, and a large revision by its index",
-};
 
 /** An assertion decides nothing, so it may name a format. */
 const assertions = /^ *assert\(.*\);$/gm;
@@ -61,6 +52,8 @@ test("only one file asks for a data format", () => {
   expect(filesWith(formatTest)).toEqual([`${mvcc}data-format.ts`]);
 });
 
-test("only the listed files ask whether a revision is large", () => {
-  expect(filesWith(/\bisLarge\b/)).toEqual(Object.keys(sizeTests).toSorted());
+test("only the reader of revisions asks whether a revision is large", () => {
+  const asking = filesWith(/\bisLarge\b/);
+  expect(asking).toContain(`${mvcc}reader/stored-revision.ts`);
+  expect(asking.filter((path) => !path.startsWith(`${mvcc}reader/`))).toEqual([]);
 });

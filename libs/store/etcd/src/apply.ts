@@ -48,7 +48,7 @@ class Applied implements ApplyResult {
 
   get large(): StoredRevision | undefined {
     const stored = this.madeRevision ? this.#log.openFrom(this.revision) : undefined;
-    return stored?.isLarge === true ? stored : undefined;
+    return stored?.readSinglePage() === undefined ? stored : undefined;
   }
 }
 

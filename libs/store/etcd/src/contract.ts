@@ -81,9 +81,9 @@ export interface ApplyResult {
   /** Store revision after the entry: the header's revision. */
   readonly revision: Revision;
   readonly madeRevision: boolean;
-  /** The revision that this entry created, if any. Decoded on every access, so read it promptly. */
+  /** The revision that this entry created, if any. Decoded whole on every access, so a member uses `openRevision`. */
   readonly record: RevisionRecord | undefined;
-  /** The same revision if it is too large to decode in a step. A member must then not read `record`. */
+  /** @deprecated The same revision if it has several pages. Use `StoreState.openRevision`. */
   readonly large?: StoredRevision | undefined;
 }
 

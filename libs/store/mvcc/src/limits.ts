@@ -90,3 +90,8 @@ export const reclaiming = {
   joinedFilesMax: 64,
   joinGrowthMin: 4,
 } as const;
+
+/** A batch of revisions ends at any of these. Its keys are sorted in one step, and its key-values are held in memory. */
+export const batchRevisionsMax = 65_536;
+export const batchKeysMax = 24_576;
+export const batchHeldBytesMax = 8 * 1024 * 1024;

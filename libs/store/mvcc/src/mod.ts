@@ -10,7 +10,7 @@ export { keyOf, leaseOf, modRevisionOf, versionOf, wholeLengthOf, withoutValue }
 export { decodedEventBytes, keyBytesMax } from "./limits.ts";
 export { MvccStore } from "./mvcc-store.ts";
 export type { AppliedPosition, RevisionProblem } from "./mvcc-store.ts";
-export { plainLength, plainPieces, plainRunsBetween } from "./plain-runs.ts";
+export { plainLength, plainPieces, plainRunsBetween } from "./reader/plain-runs.ts";
 export { rangeSlices, runRange } from "./range-query.ts";
 export type { RangeQuery, RangeResult, RangeSlice, WriteWhole } from "./range-query.ts";
 export { scan, scanPages } from "./scan.ts";
@@ -23,5 +23,5 @@ export { clearTables, currentGeneration, openTables, setCurrentGeneration } from
 export type { Generation, Tables } from "./tables.ts";
 export type { LeaseChange, PutInput, TxnOptions, TxnOrigin } from "./write-txn.ts";
 export type { WriteTxn } from "./write-txn.ts";
-export { StoredRevision, wholeBytesOf } from "./stored-revision.ts";
+export { StoredRevision, wholeBytesOf } from "./reader/stored-revision.ts";
 export * from "./deprecated.ts";

@@ -19,7 +19,7 @@ import { SegmentLoader } from "./segment-loader.ts";
 import type { Steps, StepSize } from "./steps.ts";
 import { openTables, type Generation, type Tables } from "./tables.ts";
 import { openParts, type StoreParts } from "./store-parts.ts";
-import type { StoredRevision } from "./stored-revision.ts";
+import type { StoredRevision } from "./reader/stored-revision.ts";
 import { sweepSteps } from "./sweep.ts";
 import { keyOf, modRevisionOf, summaryOf } from "./key-value-bytes.ts";
 import { undoEvents } from "./undo-log.ts";

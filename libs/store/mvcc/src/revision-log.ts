@@ -7,23 +7,14 @@ import { firstPassing } from "./binary-search.ts";
 import type { RevisionRecord } from "./contract.ts";
 import type { Layout, RecordStore } from "./layout.ts";
 import { cachedSegmentBytesMax, indexMarksPerStep } from "./limits.ts";
-import { RecordIndex } from "./record-index.ts";
+import { RecordIndex } from "./reader/record-index.ts";
 import { decodeU64, encodeU64 } from "./row-keys.ts";
-import {
-  decodeRecord,
-  eventCountAt,
-  EventCursor,
-  lastOf,
-  parseSegment,
-  recordAt,
-  recordHeadBytes,
-  revisionAt,
-  type Segment,
-} from "./segment.ts";
+import { decodeRecord, eventCountAt, lastOf, parseSegment, recordAt, revisionAt, type Segment } from "./segment.ts";
 import { type RecordEnd, OpenSegment } from "./open-segment.ts";
 import { SegmentCache } from "./segment-cache.ts";
 import type { StepSize } from "./steps.ts";
-import { type RevisionSource, StoredRevision, wholeBytesOf } from "./stored-revision.ts";
+import { type KeyChange, SegmentSearch } from "./reader/segment-search.ts";
+import { type RevisionSource, StoredRevision, wholeBytesOf } from "./reader/stored-revision.ts";
 import { type ValueStore, whole, writeWhole } from "./value-store.ts";
 
 export class RevisionLog implements RevisionSource {
@@ -194,25 +185,9 @@ export class RevisionLog implements RevisionSource {
   }
 
   /** The first event on `key` after `revision` in the segment that has the revision `within`, as stored. */
-  firstChange(
-    within: number,
-    key: Uint8Array,
-    revision: number,
-  ): { readonly previous: Uint8Array | undefined } | undefined {
+  firstChange(within: number, key: Uint8Array, revision: number): KeyChange | undefined {
     const { bytes, first, offsets } = must(this.segmentFrom(within), "a readable change has a segment");
-    const cursor = new EventCursor(bytes);
-    for (let i = Math.max(0, revision + 1 - first); i < offsets.length; i++) {
-      const record = must(offsets[i], "the index is in range");
-      if (eventCountAt(bytes, record) > this.stepSize.rows) {
-        const event = new StoredRevision(recordAt(bytes, record), this).firstEventOn(key);
-        if (event !== undefined) return event;
-        continue;
-      }
-      cursor.at = record + recordHeadBytes;
-      for (let left = eventCountAt(bytes, record); left > 0; left--)
-        if (cursor.advance().isOn(key)) return { previous: cursor.previous };
-    }
-    return undefined;
+    return new SegmentSearch(bytes, this).firstChange(offsets.slice(Math.max(0, revision + 1 - first)), key);
   }
 
   #cachedFrom(revision: number): Segment | undefined {

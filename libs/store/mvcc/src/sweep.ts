@@ -5,7 +5,7 @@
 import { lastOf, recordsBetween } from "./segment.ts";
 import type { Steps } from "./steps.ts";
 import type { StoreParts } from "./store-parts.ts";
-import { StoredRevision } from "./stored-revision.ts";
+import { StoredRevision } from "./reader/stored-revision.ts";
 
 export interface SweepProgress {
   /** Revisions from here on must stay. It may change between two steps. */

@@ -4,8 +4,9 @@ import type { Archive, LogRow, OpenedRevision, RevisionRange } from "@keelson/ar
 import { must } from "@keelson/base";
 import type { PinnedRevision, StoreState } from "@keelson/etcd";
 import { stateReplaced } from "@keelson/etcd/internal";
-import { decodedEventBytes, type StoredEvent, type StoredRevision, versionOf } from "@keelson/mvcc";
-import { mvccpb } from "@keelson/wire";
+import { decodedEventBytes, type StoredRevision } from "@keelson/mvcc";
+import { eventOf, keysOf } from "@keelson/mvcc/internal";
+import type { mvccpb } from "@keelson/wire";
 import { archiveScanSize, databaseScanSize } from "./limits.ts";
 
 /** The database answers at once. A promise for each small revision would cost as much as reading it. */
@@ -97,18 +98,6 @@ export class RevisionReader {
 /** The bytes of an event's keys and values. */
 export function bytesOf({ kv, prevKv }: mvccpb.Event): number {
   return keyValueBytes(kv) + keyValueBytes(prevKv);
-}
-
-export function eventOf({ type, kv, prevKvBytes }: StoredEvent): mvccpb.Event {
-  return {
-    type: mvccpb.EventType[type === "put" ? "PUT" : "DELETE"],
-    kv,
-    prevKv: prevKvBytes === undefined ? undefined : mvccpb.KeyValue.decode(prevKvBytes),
-  };
-}
-
-export function keysOf(stored: StoredRevision): IteratorObject<LogRow["keys"][number], void> {
-  return stored.events().map(({ key, kv }) => ({ key, version: versionOf(kv) }));
 }
 
 function pagedFromDatabase(stored: StoredRevision, requireHeld: () => void): PagedRevision {

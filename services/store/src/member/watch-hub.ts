@@ -3,7 +3,7 @@
 // revisions from memory, older ones from storage) and rejoins the head. An event is encoded once and its bytes are
 // shared. Invariants: a watcher sees each matching event once, in order, a revision never split; a progress
 // notification at R follows all events <= R, because both take the same path.
-import { createPrng, type Prng } from "@keelson/base";
+import { createPrng, must, type Prng } from "@keelson/base";
 import { type ApplyResult, encodeEvents, type StoreState } from "@keelson/etcd";
 import type { RevisionRecord, StoredRevision } from "@keelson/mvcc";
 import type { Clock, Counter, Metrics } from "@keelson/ports";
@@ -38,6 +38,8 @@ type Gathered = { readonly events: Uint8Array[]; readonly revisions: number[] };
 
 /** An encoded response for a watcher that catches up. `next` is the first revision after it. */
 type CatchUpResponse = { readonly response: Uint8Array; readonly events: number; readonly next: number };
+
+type AppliedRevisions = readonly Pick<ApplyResult, "madeRevision" | "revision">[];
 
 /** Its public fields are the state that all streams share. Only `WatchStream` changes them. */
 export class WatchHub {
@@ -90,7 +92,7 @@ export class WatchHub {
   }
 
   /** Hands applied revisions to all watchers at the head. Called in the same turn in which they were applied. */
-  publish(results: readonly Pick<ApplyResult, "record" | "large">[]): void {
+  publish(results: AppliedRevisions): void {
     const first = this.#published + 1;
     this.#published = this.options.state.revision;
     if (this.watcherCount > 0) this.#offer(results, first);
@@ -108,30 +110,30 @@ export class WatchHub {
   }
 
   /** `first` is the first revision of the batch. */
-  #offer(results: readonly Pick<ApplyResult, "record" | "large">[], first: number): void {
+  #offer(results: AppliedRevisions, first: number): void {
     const records: RevisionRecord[] = [];
-    for (const result of results) {
-      const { large } = result;
-      if (large !== undefined) {
+    for (const { madeRevision, revision } of results) {
+      if (!madeRevision) continue;
+      const stored = must(this.options.state.openRevisionFrom(revision), "an applied revision is in the log");
+      const record = stored.readSinglePage();
+      if (record === undefined) {
         this.#dispatch(records.splice(0));
-        this.#passOver(large);
+        this.#passOver(stored);
         for (const stream of this.streams) stream.pinHistory(first);
         continue;
       }
-      const { record } = result;
-      if (record === undefined) continue;
       this.recent.push(record);
       records.push(record);
     }
     this.#dispatch(records);
   }
 
-  /** A large revision is not decoded here. The watchers of its keys leave the head, and read it at their own pace. */
-  #passOver(large: StoredRevision): void {
-    const { revision } = large;
+  /** The watchers of a revision of several pages leave the head, and read those at their own pace. */
+  #passOver(stored: StoredRevision): void {
+    const { revision } = stored;
     this.recent.push({ revision });
     for (const { selection, members } of this.synced.all()) {
-      if (large.eventsIn(selection.range).next().done === true) continue;
+      if (stored.eventsIn(selection.range).next().done === true) continue;
       for (const watcher of members) if (watcher.next <= revision) watcher.stream.lag(watcher, revision);
     }
   }

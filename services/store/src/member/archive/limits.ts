@@ -22,10 +22,7 @@ export const sealDelayMsMax = 5 * 60_000;
  * is merged with its like, so one large segment costs much less to write than many small ones.
  */
 export const sealRevisionsMax = 65_536;
-/** A new segment also ends at these: its keys, which are sorted in one step, and the bytes of its events in memory. */
-export const sealKeysMax = 24_576;
-export const sealHeldBytesMax = 8 * 1024 * 1024;
-/** Its values are at most this share of the free disk space, unless they fit a small batch. */
+/** A new segment's values are at most this share of the free disk space, unless they fit a small batch. */
 export const sealFreeShareMax = 0.25;
 
 /** A merge rests this many times as long as it has worked, in pauses of this length. */

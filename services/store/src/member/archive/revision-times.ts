@@ -3,9 +3,12 @@
 import { type LogRow, statedTimes } from "@keelson/archive";
 import { Deque } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
-import { timeSampleMs, timeSamplesMax } from "./limits.ts";
+import { stepRevisionsMax, timeSampleMs, timeSamplesMax } from "./limits.ts";
 
 type Sample = { readonly revision: number; readonly timeMs: number };
+
+type Unstamped<Keys> = Pick<LogRow, "revision" | "cause"> & { readonly keys: Keys };
+type Stamped<Keys> = Unstamped<Keys> & Pick<LogRow, "timeMs">;
 
 export class RevisionTimes {
   readonly #clock: Clock;
@@ -33,7 +36,7 @@ export class RevisionTimes {
   }
 
   /** Gives ascending revisions their times, none before `earliestMs`. Forgets those of earlier revisions. */
-  stamp(revisions: readonly Omit<LogRow, "timeMs">[], earliestMs: number): LogRow[] {
+  stamp<Keys>(revisions: readonly Unstamped<Keys>[], earliestMs: number): Stamped<Keys>[] {
     const stated = statedTimes(revisions);
     const nowMs = this.#clock.wallMs();
     let timeMs = earliestMs;
@@ -43,6 +46,20 @@ export class RevisionTimes {
       timeMs = Math.floor(Math.min(Math.max(madeMs, timeMs), nowMs));
       return { revision: one.revision, timeMs, cause: one.cause, keys: one.keys };
     });
+  }
+
+  /** As `stamp`, but it reads only a step's revisions ahead. */
+  *stampInSteps<Keys>(revisions: Iterable<Unstamped<Keys>>, earliestMs: number): Generator<Stamped<Keys>, void> {
+    let step: Unstamped<Keys>[] = [];
+    let lastMs = earliestMs;
+    for (const revision of revisions) {
+      if (step.push(revision) < stepRevisionsMax) continue;
+      const stamped = this.stamp(step, lastMs);
+      yield* stamped;
+      lastMs = stamped.at(-1)?.timeMs ?? lastMs;
+      step = [];
+    }
+    yield* this.stamp(step, lastMs);
   }
 
   #appliedMs(revision: number): number {

@@ -12,12 +12,12 @@ import { segmentSizeMax } from "@keelson/archive/internal";
 import { AppError, assert } from "@keelson/base";
 import { heldChunks } from "@keelson/etcd/internal";
 import type { StoredRevision } from "@keelson/mvcc";
+import { openBatch } from "@keelson/mvcc/internal";
 import type { FlushTime } from "@keelson/ports";
 import { diskMarginBytes } from "../disk-alarm.ts";
 import { sealCheckBytes, sealDelayMsMax, sealFreeShareMax, sealMarginShare, sealRevisionsMax } from "./limits.ts";
 import type { ArchiveParts } from "./parts.ts";
 import type { RevisionTimes } from "./revision-times.ts";
-import { unsealedRevisions } from "./unsealed-batch.ts";
 
 type SealerParts = Omit<ArchiveParts, "scope" | "pause" | "requireRoom">;
 
@@ -111,8 +111,9 @@ export class Sealer {
     const open = (revision: number): StoredRevision | undefined => this.#parts.state.openRevision(revision);
     const roomBytes = sealFreeShareMax * (this.#parts.diskSpace()?.freeBytes ?? Infinity);
     const bytesMax = Math.max(batchBytesMax, Math.min(segmentSizeMax(this.#parts.settings), roomBytes));
-    const source = { open, bytesMax, times: this.#times, earliestMs: this.#lastTimeMs(label.after) };
-    return streamedSegmentChunks(unsealedRevisions(first, label.last, source), label);
+    const batch = openBatch(first, { open, last: label.last, bytesMax });
+    const rows = this.#times.stampInSteps(batch.revisions(), this.#lastTimeMs(label.after));
+    return streamedSegmentChunks({ rows: () => rows, eventsByKey: () => batch.eventsByKey() }, label);
   }
 
   /** After a crash the archive must not be ahead of the database, whose log may then continue differently. */

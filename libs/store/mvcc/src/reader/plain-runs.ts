@@ -1,13 +1,13 @@
 // The log in its plain form, in which members exchange it (segment.ts), without ever holding a large revision whole.
 import { lengthOfVarint } from "@keelson/base";
-import { storedSegmentsBetween } from "./changes.ts";
-import type { RevisionLog } from "./revision-log.ts";
-import { GrowingBytes } from "./growing-bytes.ts";
-import { wholeLengthOf } from "./key-value-bytes.ts";
-import { plainRunBytes } from "./limits.ts";
-import { appendEvent, appendRecord } from "./rewrite-record.ts";
-import { recordHeadBytes, recordsBetween, writeU32 } from "./segment.ts";
-import { StepMeter, type Steps, type StepSize } from "./steps.ts";
+import { storedSegmentsBetween } from "../changes.ts";
+import type { RevisionLog } from "../revision-log.ts";
+import { GrowingBytes } from "../growing-bytes.ts";
+import { wholeLengthOf } from "../key-value-bytes.ts";
+import { plainRunBytes } from "../limits.ts";
+import { appendEvent, appendRecord } from "../rewrite-record.ts";
+import { recordHeadBytes, recordsBetween, writeU32 } from "../segment.ts";
+import { StepMeter, type Steps, type StepSize } from "../steps.ts";
 import { StoredRevision, wholeBytesOf } from "./stored-revision.ts";
 
 /** Consecutive plain records, or one large revision, for `plainLength` and `plainPieces`. */

@@ -2,12 +2,13 @@
 // it whole would stop the member for seconds, so this decodes only what is asked for.
 import { compareBytes, emptyBytes, MinHeap } from "@keelson/base";
 import { ByteReader, mvccpb } from "@keelson/wire";
-import type { KeyBounds, RevisionRecord, StoredEvent } from "./contract.ts";
-import { leaseOf, valueSpan, wholeLengthOf, withoutValue } from "./key-value-bytes.ts";
-import { decodedEventBytes, largeRevisionSteps, replacedSampleEvents } from "./limits.ts";
+import type { KeyBounds, RevisionRecord, StoredEvent } from "../contract.ts";
+import { leaseOf, valueSpan, versionOf, wholeLengthOf, withoutValue } from "../key-value-bytes.ts";
+import { decodedEventBytes, largeRevisionSteps, replacedSampleEvents } from "../limits.ts";
 import type { RecordIndex, Run } from "./record-index.ts";
 import {
   decodeEvent,
+  decodeRecord,
   decodeTrailer,
   eventCountAt,
   EventCursor,
@@ -15,8 +16,8 @@ import {
   recordHeadBytes,
   revisionAt,
   stateHashAt,
-} from "./segment.ts";
-import type { StepSize } from "./steps.ts";
+} from "../segment.ts";
+import type { StepSize } from "../steps.ts";
 
 export type EventPage = {
   /** The number of events to skip. */
@@ -26,6 +27,9 @@ export type EventPage = {
   /** Takes the place of every previous value, which is then not read. */
   readonly previousValue?: Uint8Array | undefined;
 };
+
+/** The version of a deletion is 0. */
+export type KeyVersion = { readonly key: Uint8Array; readonly version: number };
 
 /** What a revision needs from its log. */
 export interface RevisionSource {
@@ -58,10 +62,15 @@ export class StoredRevision {
     return eventCountAt(this.record, 0);
   }
 
-  /** Whether decoding it whole would take more than a step. Such a revision must be read through this class. */
+  /** Whether decoding it whole would take more than a step. Only the modules of this folder may ask. */
   get isLarge(): boolean {
     const { rows, bytes } = this.#source.stepSize;
     return this.eventCount > rows || (this.eventCount > 1 && this.exceeds(largeRevisionSteps * bytes));
+  }
+
+  /** The decoded revision if it is a single page, as nearly all are. Otherwise it must be read page by page. */
+  readSinglePage(): RevisionRecord | undefined {
+    return this.isLarge ? undefined : decodeRecord(this.record, 0, this.#source.whole);
   }
 
   /** The bytes behind the events, which `readTrailer` decodes. */
@@ -190,6 +199,18 @@ export class StoredRevision {
       if (sub >= first) yield cursor.event(sub);
     }
   }
+}
+
+export function eventOf({ type, kv, prevKvBytes }: StoredEvent): mvccpb.Event {
+  return {
+    type: mvccpb.EventType[type === "put" ? "PUT" : "DELETE"],
+    kv,
+    prevKv: prevKvBytes === undefined ? undefined : mvccpb.KeyValue.decode(prevKvBytes),
+  };
+}
+
+export function keysOf(stored: StoredRevision): IteratorObject<KeyVersion, void> {
+  return stored.events().map(({ key, kv }) => ({ key, version: versionOf(kv) }));
 }
 
 /** The size of an event's key-values with their values. */
