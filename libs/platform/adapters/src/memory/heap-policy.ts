@@ -32,7 +32,7 @@ const semiSpaceLimits = [
 const lightLoad = { utilizationBelow: 0.6, idleMsBelow: 60_000, uncollectedMsMin: 8_000, lastsMs: 20_000 } as const;
 
 /** A process is streaming if dead buffers have forced this many young collections between two samples. */
-const streamingCollectionsMin = 2;
+const streamingCollectionsMin = 4;
 
 /** The elapsed time and the CPU time between two trims. A trim takes about half a millisecond for each megabyte it frees. */
 const trimAfter = { elapsedMs: 10_000, cpuMs: 250 } as const;

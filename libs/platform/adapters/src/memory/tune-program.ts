@@ -25,7 +25,7 @@ export function tuneProgram({ runtimeFlags = [], deadBufferMbMax, hasStreamingMo
   });
 }
 
-/** A transport calls this with the bytes that it has sent or received. It may run a young collection. */
+/** Transports and files call this with the bytes that they have moved. It may run a young collection. */
 export function countTraffic(bytes: number): void {
   state.buffers?.moved(bytes);
 }
