@@ -3,7 +3,7 @@ import { performance } from "node:perf_hooks";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { optionalLibcFunction } from "../node/libc-function.ts";
 import { busySampleMs, type HeapDecision, type HeapMode, HeapPolicy, type HeapSample } from "./heap-policy.ts";
-import { bufferBytes, takeStreamingCollections } from "./tune-program.ts";
+import { bufferBytes, isLoadCpuTime, takeStreamingCollections } from "./tune-program.ts";
 import { collectAll, isGcTuningOn, setV8Flags } from "./v8.ts";
 
 const mallocTrim = optionalLibcFunction("int malloc_trim(size_t)");
@@ -59,10 +59,11 @@ function startSample(elapsedMs: number): () => HeapSample {
     const heap = getHeapStatistics();
     const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
     const youngBytes = young?.space_used_size ?? 0;
+    const cpuMs = (user + system) / 1_000;
     return {
       elapsedMs,
-      cpuMs: (user + system) / 1_000,
-      utilization: performance.eventLoopUtilization(loopAtStart).utilization,
+      cpuMs,
+      utilization: isLoadCpuTime() ? cpuMs / elapsedMs : performance.eventLoopUtilization(loopAtStart).utilization,
       oldBytes: heap.used_heap_size - youngBytes,
       totalBytes: heap.total_physical_size + bufferBytes(),
       semiSpaceBytes: youngBytes + (young?.space_available_size ?? 0),

@@ -46,7 +46,7 @@ export type HeapSample = {
   readonly elapsedMs: number;
   /** The CPU time of all threads since the last sample. */
   readonly cpuMs: number;
-  /** The share of `elapsedMs` in which the event loop had work. Unlike CPU time, it is high in a busy process that waits for a core. */
+  /** The share of `elapsedMs` in which the process had work: that of its event loop, or its CPU time (`isLoadCpuTime` in programs.ts). */
   readonly utilization: number;
   /** The size of the old generation, including garbage. */
   readonly oldBytes: number;

@@ -12,6 +12,8 @@ export type MemorySettings = {
   readonly deadBufferMbMax?: number;
   /** Whether a small heap gets more headroom while those collections are frequent. It trades memory for CPU time. */
   readonly hasStreamingMode?: boolean;
+  /** Whether only CPU time counts as load. A program that waits for a core then keeps the small heap of a lightly loaded one. */
+  readonly isLoadCpuTime?: boolean;
 };
 
 export type MemoryProfile = keyof typeof table;

@@ -5,14 +5,17 @@ import { DeadBuffers } from "./dead-buffers.ts";
 import type { MemorySettings } from "./programs.ts";
 import { collectYoung, isGcTuningOn, setV8Flags } from "./v8.ts";
 
-const state: { buffers: DeadBuffers | undefined; streamingCollections: number } = {
+const state: { buffers: DeadBuffers | undefined; streamingCollections: number; isLoadCpuTime: boolean } = {
   buffers: undefined,
   streamingCollections: 0,
+  isLoadCpuTime: false,
 };
 
 /** Call it when the program's code is loaded. It does nothing if GC tuning is off. */
-export function tuneProgram({ runtimeFlags = [], deadBufferMbMax, hasStreamingMode = false }: MemorySettings): void {
+export function tuneProgram(settings: MemorySettings): void {
+  const { runtimeFlags = [], deadBufferMbMax, hasStreamingMode = false } = settings;
   if (!isGcTuningOn()) return;
+  state.isLoadCpuTime = settings.isLoadCpuTime === true;
   setV8Flags(runtimeFlags);
   if (deadBufferMbMax === undefined) return;
   state.buffers = new DeadBuffers({
@@ -35,6 +38,10 @@ export function takeStreamingCollections(): number {
   const { streamingCollections } = state;
   state.streamingCollections = 0;
   return streamingCollections;
+}
+
+export function isLoadCpuTime(): boolean {
+  return state.isLoadCpuTime;
 }
 
 /** Returns the memory of all buffers. V8 counts mapped files too, which the kernel can drop at any time. */
