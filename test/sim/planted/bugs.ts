@@ -68,7 +68,7 @@ const storeBugs: readonly PlantedBug[] = [
     replace: "const forced = false;",
     finder: "raft",
     narrow: {},
-    seed: 10,
+    seed: 17,
   },
   {
     name: "vote-outlives-its-term",
@@ -97,6 +97,7 @@ const storeBugs: readonly PlantedBug[] = [
     replace: ") return;",
     finder: "raft",
     narrow: { ...contested, read: 0.1 },
+    seed: 2,
   },
   {
     name: "read-round-reused",
@@ -125,7 +126,7 @@ const storeBugs: readonly PlantedBug[] = [
     replace: "if (false as boolean) {",
     finder: "raft",
     narrow: {},
-    seed: 11,
+    seed: 13,
   },
   {
     name: "commits-by-counting-replicas",
@@ -136,7 +137,7 @@ const storeBugs: readonly PlantedBug[] = [
     setting: oneEntryPerMessage,
     finder: "raft",
     narrow: { ...contested, crash: 0.003, deliver: 4 },
-    seed: 102,
+    seed: 138,
   },
   {
     name: "next-behind-match",
@@ -166,7 +167,7 @@ const storeBugs: readonly PlantedBug[] = [
     replace: "const fresh = entries.findIndex((entry) => entry.index > this.#committed);",
     finder: "raft",
     narrow: {},
-    seed: 36,
+    seed: 22,
   },
   {
     name: "commit-not-bounded",
@@ -177,7 +178,7 @@ const storeBugs: readonly PlantedBug[] = [
     setting: [...oneEntryPerMessage, ...fromTheBeginning],
     finder: "raft",
     narrow: contested,
-    seed: 3,
+    seed: 19,
   },
   {
     name: "follower-acks-before-disk",
@@ -214,7 +215,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "      await file.datasync();\n      await this.#disk.syncDirectory(this.#directory);\n",
     replace: "      await file.datasync();\n",
     narrow: crashes,
-    seed: 23,
+    seed: 11,
   },
   {
     name: "tail-not-zeroed",
@@ -363,7 +364,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "const unseen = revisions.findIndex((revision) => revision >= watcher.next);",
     replace: "const unseen = 0;",
     narrow: snapshots,
-    seed: 2,
+    seed: 10,
   },
   {
     name: "revision-split",
@@ -388,7 +389,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "if (lease === undefined || !isDue(lease, context.clusterTimeMs))",
     replace: "if (lease === undefined)",
     narrow: leases,
-    seed: 4,
+    seed: 15,
   },
   {
     name: "revoked-lease-renewed",
@@ -439,7 +440,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "revision === (this.#txn?.readRevision ?? this.revision)",
     replace: "revision >= this.revision",
     narrow: { ...slowReaders, stepRows: 1, keys: 15, faults: [] },
-    seed: 2,
+    seed: 1,
   },
   {
     name: "lost-renewal-waits",
@@ -457,7 +458,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "stream.pinHistory(first);",
     replace: "void stream;",
     narrow: largeRevisions,
-    seed: 1,
+    seed: 2,
   },
   {
     name: "history-stays-pinned",
@@ -466,7 +467,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "this.#history?.pinned.release();",
     replace: "",
     narrow: largeRevisions,
-    seed: 2,
+    seed: 3,
   },
   {
     name: "two-store-ids",

@@ -12,7 +12,7 @@ export const logBugs: readonly PlantedBug[] = [
     find: "settle(): void {\n    this.seal();",
     replace: "settle(): void {",
     narrow: tornFiles,
-    seed: 1,
+    seed: 2,
   },
   {
     name: "torn-file-stays",
@@ -21,7 +21,7 @@ export const logBugs: readonly PlantedBug[] = [
     find: "!known.has(name)",
     replace: "false",
     narrow: tornFiles,
-    seed: 1,
+    seed: 3,
   },
   {
     name: "entry-not-checked",
