@@ -5,8 +5,7 @@ import type { ApplyResult } from "@keelson/etcd";
 import type { SimContext } from "./context.ts";
 import type { StoreNode } from "@keelson/service-store/member";
 
-type Hub = StoreNode["hub"];
-export type LedgerRecord = NonNullable<Parameters<Hub["publish"]>[0][number]["record"]>;
+export type LedgerRecord = NonNullable<ApplyResult["record"]>;
 
 export type Entry = {
   readonly record: LedgerRecord;

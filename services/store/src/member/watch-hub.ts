@@ -39,8 +39,6 @@ type Gathered = { readonly events: Uint8Array[]; readonly revisions: number[] };
 /** An encoded response for a watcher that catches up. `next` is the first revision after it. */
 type CatchUpResponse = { readonly response: Uint8Array; readonly events: number; readonly next: number };
 
-type AppliedRevisions = readonly Pick<ApplyResult, "madeRevision" | "revision">[];
-
 /** Its public fields are the state that all streams share. Only `WatchStream` changes them. */
 export class WatchHub {
   readonly options: WatchHubOptions;
@@ -92,7 +90,7 @@ export class WatchHub {
   }
 
   /** Hands applied revisions to all watchers at the head. Called in the same turn in which they were applied. */
-  publish(results: AppliedRevisions): void {
+  publish(results: readonly ApplyResult[]): void {
     const first = this.#published + 1;
     this.#published = this.options.state.revision;
     if (this.watcherCount > 0) this.#offer(results, first);
@@ -110,7 +108,7 @@ export class WatchHub {
   }
 
   /** `first` is the first revision of the batch. */
-  #offer(results: AppliedRevisions, first: number): void {
+  #offer(results: readonly ApplyResult[], first: number): void {
     const records: RevisionRecord[] = [];
     for (const { madeRevision, revision } of results) {
       if (!madeRevision) continue;
