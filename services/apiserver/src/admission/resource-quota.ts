@@ -49,7 +49,7 @@ export function resourceQuota({ authorizer, charger, objects, clock }: Parts): A
         return old !== undefined && isInScopes(quota, kind, old) ? increase : usage;
       };
       if (quotas.every((quota) => deltaFor(quota).size === 0)) return undefined;
-      const mayExceed = request.subresource === "status" && isCore(request, "persistentvolumeclaims");
+      const mayExceed = request.subresource === "status" && kind.resource === "persistentvolumeclaims";
       const charge: Charge = {
         prefix,
         deltaFor,
