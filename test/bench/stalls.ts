@@ -10,12 +10,13 @@ import { type DataPlan, loadData, planData } from "./stalls/data.ts";
 import { type Figures, Observer } from "./stalls/observer.ts";
 import { operations } from "./stalls/operations.ts";
 import { startObserved } from "./stalls/servers.ts";
-import type { ServerKind } from "./store/cluster.ts";
+import { barrier, checkoutHelp, type Side, sideOf, sidesWithCheckout } from "./store/sides.ts";
 
 const help = `npm run bench -- stalls [FLAGS]
   --gigabytes N     the data in all (10). A tenth of it is deleted at once, and a tenth revoked
   --keys N          the keys of the other delete and revoked lease (100,000 for each gigabyte)
   --servers LIST    keelson, etcd or both (keelson,etcd); --etcd PROGRAM names etcd, 3.6 or later
+  --checkout DIR    ${checkoutHelp}
   --only LIST       of ${operations.map(({ name }) => name).join(", ")}
   --no-backup       without the continuous backup, which etcd does not have
   --after SECONDS   how long after an operation the waits still count towards it (5)
@@ -29,6 +30,7 @@ const options = {
   keys: { type: "string" },
   servers: { type: "string", default: "keelson,etcd" },
   etcd: { type: "string", default: "etcd" },
+  checkout: { type: "string" },
   only: { type: "string" },
   "no-backup": { type: "boolean", default: false },
   after: { type: "string", default: "5" },
@@ -55,6 +57,9 @@ type Run = {
   readonly afterMs: number;
   readonly hasBackup: boolean;
   readonly profileTo: string | undefined;
+  /** Waits for the side that runs at the same time, if there is one. */
+  readonly keepStep: () => Promise<void>;
+  readonly print: (line: string) => void;
 };
 
 /** The figures of the operations that succeeded, by their descriptions. */
@@ -83,53 +88,78 @@ export async function stalls(args: readonly string[]): Promise<void> {
   const data = planData(gigabytes * 1e9, keys);
   mkdirSync(values["data-dir"], { recursive: true });
   const { bavail, bsize } = statfsSync(values["data-dir"]);
-  const needed = data.bytes * (1 + members * diskPerMember);
+  const needed = data.bytes * (1 + (values.checkout === undefined ? 1 : 2) * members * diskPerMember);
   if (bavail * bsize < needed)
     throw new Error(`${values["data-dir"]} has less than ${Math.ceil(needed / 1e9)} GB free`);
   say(`${new Date().toISOString().slice(0, 10)}, ${cpus().length} × ${cpus()[0]?.model ?? "?"}`);
   say(`${(data.bytes / 1e9).toFixed(1)} GB, deletes of ${keys} keys, ${members} member(s)`);
-  const results: Partial<Record<ServerKind, Results>> = {};
-  for (const kind of kinds) {
-    const directory = mkdtempSync(join(values["data-dir"], "bench-stalls-"));
-    try {
-      results[kind] = await measure(kind, {
-        data,
-        chosen,
-        members,
-        directory,
-        portBase: Number(values["port-base"]),
-        etcd: values.etcd,
-        afterMs: 1_000 * Number(values.after),
-        hasBackup: !values["no-backup"],
-        profileTo: values.profile,
-      });
-    } finally {
-      rmSync(directory, { recursive: true, force: true });
-    }
-  }
-  if (results.keelson !== undefined && results.etcd !== undefined) compare(results.keelson, results.etcd);
+  const run: Run = {
+    data,
+    chosen,
+    members,
+    directory: values["data-dir"],
+    portBase: Number(values["port-base"]),
+    etcd: values.etcd,
+    afterMs: 1_000 * Number(values.after),
+    hasBackup: !values["no-backup"],
+    profileTo: values.profile,
+    keepStep: () => Promise.resolve(),
+    print: say,
+  };
+  if (values.checkout !== undefined) return measureTogether(await sidesWithCheckout(values.checkout), run);
+  const results = new Map<Side["name"], Results>();
+  for (const kind of kinds) results.set(kind, await measure(sideOf(kind), run));
+  compare("etcd", results);
 }
 
-function compare(ours: Results, etcd: Results): void {
-  say("\n| store ÷ etcd | store, s | etcd, s | time | CPU time |\n|---|---:|---:|---:|---:|");
-  for (const [what, theirs] of etcd) {
+async function measureTogether(sides: readonly Side[], run: Run): Promise<void> {
+  const keepStep = barrier(sides.length);
+  const results = new Map<Side["name"], Results>();
+  await Promise.all(
+    sides.map(async (side, position) => {
+      const lines: string[] = [];
+      const print = (line: string): void => void lines.push(line);
+      const profileTo = run.profileTo === undefined ? undefined : join(run.profileTo, side.name);
+      const portBase = run.portBase + 10 * position;
+      results.set(side.name, await measure(side, { ...run, portBase, profileTo, keepStep, print }));
+      say(lines.join("\n"));
+    }),
+  );
+  compare("checkout", results);
+}
+
+function compare(peer: Side["name"], results: ReadonlyMap<Side["name"], Results>): void {
+  const [ours, peers] = [results.get("keelson"), results.get(peer)];
+  if (ours === undefined || peers === undefined) return;
+  say(`\n| store ÷ ${peer} | store, s | ${peer}, s | time | CPU time | memory |\n|---|${"---:|".repeat(5)}`);
+  for (const [what, theirs] of peers) {
     const own = ours.get(what);
     if (own === undefined) continue;
-    const cells = [own.seconds, theirs.seconds, own.seconds / theirs.seconds, own.cpuSeconds / theirs.cpuSeconds];
-    say(`| ${what} | ${cells.map((cell) => cell.toFixed(2)).join(" | ")} |`);
+    const ratios = (["seconds", "cpuSeconds", "memoryMb"] as const).map((figure) => own[figure] / theirs[figure]);
+    say(`| ${what} | ${[own.seconds, theirs.seconds, ...ratios].map((cell) => cell.toFixed(2)).join(" | ")} |`);
   }
 }
 
-async function measure(kind: ServerKind, run: Run): Promise<Results> {
+async function measure(side: Side, run: Run): Promise<Results> {
+  const directory = mkdtempSync(join(run.directory, "bench-stalls-"));
+  try {
+    return await measureOperations(side, { ...run, directory });
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+async function measureOperations({ name, kind, checkout }: Side, run: Run): Promise<Results> {
+  const { print } = run;
   const results: Results = new Map();
-  const servers = await startObserved({ ...run, kind });
+  const servers = await startObserved({ ...run, kind, checkout });
   try {
     const loaded = await loadData(servers.cluster, run.data);
     const observer = await Observer.start(servers);
-    say(
-      `\n| ${kind} | s | CPU, s | put | get | past get | renewal | CPU of a turn | failed | elections | MB | misses |`,
+    print(
+      `\n| ${name} | s | CPU, s | put | get | past get | renewal | CPU of a turn | failed | elections | MB | misses |`,
     );
-    say(`|---|${"---:|".repeat(10)}---|`);
+    print(`|---|${"---:|".repeat(10)}---|`);
     for (const operation of run.chosen) {
       if (operation.isOursOnly === true && kind === "etcd") continue;
       if (operation.needsPeers === true && run.members === 1) continue;
@@ -138,13 +168,14 @@ async function measure(kind: ServerKind, run: Run): Promise<Results> {
       const figures = await observer.during(
         () => operation.run(context).catch((error: unknown) => void problems.push(messageOf(error))),
         run.afterMs,
+        run.keepStep,
       );
       if (problems.length === 0) results.set(operation.what, figures);
       const misses = [...missesOf(figures, operation.isOneRevision === true), ...problems];
-      say(`| ${operation.what} | ${cellsOf(figures).join(" | ")} | ${misses.join(", ")} |`);
+      print(`| ${operation.what} | ${cellsOf(figures).join(" | ")} | ${misses.join(", ")} |`);
     }
     await observer.stop();
-    say(
+    print(
       "\nWaits and the CPU time of one turn of the event loop are the longest ones, in ms. MB is the peak anonymous memory.",
     );
     return results;

@@ -11,11 +11,13 @@ import { sealRevisionsMax } from "../../services/store/src/member/archive/limits
 import { anonymousMb, cpuSeconds } from "../harness/process-usage.ts";
 import type { TlsFiles } from "../harness/store-members.ts";
 import { writeCertificates } from "./store/certificates.ts";
-import { type BenchCluster, type ClusterOptions, type ServerKind, startCluster } from "./store/cluster.ts";
+import { type BenchCluster, type ClusterOptions, startCluster } from "./store/cluster.ts";
 import { ComparisonTable, type Figures, type Row } from "./store/comparison-table.ts";
+import { checkoutHelp, type Side, sideOf, sidesWithCheckout } from "./store/sides.ts";
 
 const help = `npm run bench -- store-go [FLAGS]     (needs Go)
   --etcd PATH      the peer's program (etcd, from PATH)
+  --checkout DIR   ${checkoutHelp}
   --only REGEX     loads to run, such as "put, 1 ", "fixed rate" or "page of 500," (all)
   --side NAME      run only etcd, or only keelson
   --rate N         puts per second at the fixed rate (300)
@@ -23,12 +25,13 @@ const help = `npm run bench -- store-go [FLAGS]     (needs Go)
   --seconds N      length of each turn (3); the store's concurrent puts take one segment of its archive
   --turns N        turns for each load and cluster (3)
   --keys N         distinct keys (20000)
-  --port-base N    the first of 30 ports (27900)
+  --port-base N    the first of 20 ports (27900)
   --cpu-prof DIR   write CPU profiles of the store's members
 `;
 
 const options = {
   etcd: { type: "string", default: "etcd" },
+  checkout: { type: "string" },
   only: { type: "string", default: "." },
   side: { type: "string" },
   rate: { type: "string", default: "300" },
@@ -99,7 +102,7 @@ const idleCoresMax = 0.2;
 const run = promisify(execFile);
 
 type Turn = Figures & Pick<Done, "putMs" | "watchMs">;
-type Contender = { readonly cluster: BenchCluster; peakMb: number };
+type Contender = { readonly side: Side; readonly cluster: BenchCluster; peakMb: number };
 type Bench = {
   readonly program: string;
   readonly tls: TlsFiles;
@@ -107,7 +110,7 @@ type Bench = {
   readonly seconds: string;
   readonly rate: { readonly perSecond: string; readonly seconds: string };
   readonly turns: number;
-  readonly kinds: readonly ServerKind[];
+  readonly sides: readonly Side[];
   readonly only: RegExp;
   readonly table: ComparisonTable;
   readonly servers: Pick<ClusterOptions, "directory" | "portBase" | "etcd" | "profileTo">;
@@ -116,10 +119,11 @@ type Bench = {
 export async function storeGo(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({ args: [...args], options });
   if (values.help) return void process.stdout.write(help);
-  const kinds = allKinds.filter((kind) => kind === (values.side ?? kind));
-  if (kinds.length === 0) throw new RangeError(`--side must be ${allKinds.join(" or ")}`);
+  const both = values.checkout === undefined ? allKinds.map(sideOf) : await sidesWithCheckout(values.checkout);
+  const sides = both.filter(({ name }) => name === (values.side ?? name));
+  if (sides.length === 0) throw new RangeError(`--side must be ${allKinds.join(" or ")}`);
   const directory = mkdtempSync(join(tmpdir(), "bench-store-go-"));
-  const table = new ComparisonTable();
+  const table = new ComparisonTable(both[0]?.name);
   try {
     const program = join(directory, "store-load");
     await run("go", ["build", "-C", join(import.meta.dirname, "store-go"), "-o", program, "."], {
@@ -132,7 +136,7 @@ export async function storeGo(args: readonly string[]): Promise<void> {
       seconds: values.seconds,
       rate: { perSecond: values.rate, seconds: values["rate-seconds"] },
       turns: Number(values.turns),
-      kinds,
+      sides,
       only: new RegExp(values.only),
       table,
       servers: { directory, portBase: Number(values["port-base"]), etcd: values.etcd, profileTo: values["cpu-prof"] },
@@ -142,12 +146,12 @@ export async function storeGo(args: readonly string[]): Promise<void> {
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
-  const [version] = (await run(values.etcd, ["--version"])).stdout.split("\n");
-  process.stdout.write(`${version}\n\n${table.toString()}`);
+  const peer = values.checkout ?? (await run(values.etcd, ["--version"])).stdout.split("\n")[0];
+  process.stdout.write(`${peer}\n\n${table.toString()}`);
 }
 
 async function measureLoads(bench: Bench): Promise<void> {
-  const { servers, tls, only, kinds } = bench;
+  const { tls, only, sides } = bench;
   const chosen = groups
     .map((group) => ({ ...group, loads: group.loads.filter((load) => only.test(nameOf(load))) }))
     .filter(({ loads }) => loads.length > 0);
@@ -155,10 +159,9 @@ async function measureLoads(bench: Bench): Promise<void> {
   const all: Contender[] = [];
   const sampling = setInterval(() => all.forEach(sampleMemory), memorySampleMs);
   try {
-    for (const [i, kind] of kinds.entries()) {
-      const place = { directory: join(servers.directory, kind), portBase: servers.portBase + 10 * i };
-      const flags = kind === "keelson" ? { archive: "true" } : {};
-      all.push({ cluster: await startCluster({ ...servers, kind, tls, flags, ...place }), peakMb: 0 });
+    for (const [i, side] of sides.entries()) {
+      const flags = side.kind === "keelson" ? { archive: "true" } : {};
+      all.push({ side, cluster: await startCluster({ ...placeOf(bench, side, i), tls, flags }), peakMb: 0 });
     }
     for (const group of chosen) await measureGroup(bench, all, group);
   } finally {
@@ -174,31 +177,48 @@ async function measureGroup(
 ): Promise<void> {
   // Not counted: servers run for months, not for seconds.
   for (const load of ["fill", "swap"])
-    for (const { cluster } of all) await measure(bench, cluster, { load, inFlight: 256, valueBytes });
+    await forEachSide(bench, all, ({ cluster }) => measure(bench, cluster, { load, inFlight: 256, valueBytes }));
   for (const load of loads) {
     for (let turn = 0; turn < bench.turns; turn++)
-      for (const { cluster } of turn % 2 === 0 ? all : all.toReversed())
-        noteTurn(bench.table, load, {
-          kind: cluster.kind,
-          ...(await measure(bench, cluster, turnOf({ ...load, valueBytes }, cluster))),
-        });
+      await forEachSide(bench, turn % 2 === 0 ? all : all.toReversed(), async ({ side, cluster }) => {
+        const figures = await measure(bench, cluster, turnOf({ ...load, valueBytes }, cluster));
+        noteTurn(bench.table, load, { side: side.name, ...figures });
+      });
   }
   const name = `peak anonymous memory of a member, values of up to ${valueBytes} bytes`;
-  for (const { cluster, peakMb } of all)
-    bench.table.note({ name, unit: "MB", digits: 0, wanted: "" }, cluster.kind, { figure: peakMb });
+  for (const { side, peakMb } of all)
+    bench.table.note({ name, unit: "MB", digits: 0, wanted: "" }, side.name, { figure: peakMb });
 }
 
-function noteTurn(table: ComparisonTable, load: Load, turn: Turn & { readonly kind: ServerKind }): void {
-  const { kind, putMs, watchMs, ...figures } = turn;
+function placeOf({ servers }: Bench, side: Side, position: number): ClusterOptions {
+  const { directory, portBase, profileTo } = servers;
+  return {
+    ...servers,
+    kind: side.kind,
+    checkout: side.checkout,
+    directory: join(directory, side.name),
+    portBase: portBase + 10 * position,
+    profileTo: profileTo === undefined ? undefined : join(profileTo, side.name),
+  };
+}
+
+/** etcd and the store take turns. Two checkouts run at the same time. */
+async function forEachSide<One>(bench: Bench, all: readonly One[], act: (one: One) => Promise<unknown>): Promise<void> {
+  if (bench.sides.some(({ checkout }) => checkout !== undefined)) await Promise.all(all.map(act));
+  else for (const one of all) await act(one);
+}
+
+function noteTurn(table: ComparisonTable, load: Load, turn: Turn & { readonly side: Side["name"] }): void {
+  const { side, putMs, watchMs, ...figures } = turn;
   const name = nameOf(load);
   if (putMs === undefined || watchMs === undefined)
-    return table.note({ name, unit: "/s", digits: 0, wanted: load.wanted }, kind, figures);
+    return table.note({ name, unit: "/s", digits: 0, wanted: load.wanted }, side, figures);
   const row = (what: string, wanted = ""): Row => ({ name: `${name}: ${what}`, unit: "ms", digits: 1, wanted });
-  table.note(row("p50", "≤ 1.2"), kind, { ...figures, figure: putMs.p50 });
-  table.note(row("p99", "≤ 1"), kind, { figure: putMs.p99 });
-  table.note(row("slowest"), kind, { figure: putMs.max });
-  table.note(row("p50 to a watcher"), kind, { figure: watchMs.p50 });
-  table.note(row("p99 to a watcher", "≤ 1"), kind, { figure: watchMs.p99 });
+  table.note(row("p50", "≤ 1.2"), side, { ...figures, figure: putMs.p50 });
+  table.note(row("p99", "≤ 1"), side, { figure: putMs.p99 });
+  table.note(row("slowest"), side, { figure: putMs.max });
+  table.note(row("p50 to a watcher"), side, { figure: watchMs.p50 });
+  table.note(row("p99 to a watcher", "≤ 1"), side, { figure: watchMs.p99 });
 }
 
 /** The store archives its revisions in segments. A shorter turn of puts could leave out that work. */
@@ -214,26 +234,29 @@ function nameOf({ name, inFlight }: Load): string {
 
 /** The space that one member takes after a fixed number of writes, without a compaction. */
 async function measureDisk(bench: Bench): Promise<void> {
-  const { servers, tls, table, keys, kinds } = bench;
-  const directory = join(servers.directory, "disk");
-  for (const { name, ...values } of diskLoads.filter((load) => bench.only.test(`disk after ${load.name}`))) {
-    for (const kind of Array.from({ length: bench.turns }, () => kinds).flat()) {
-      const place = { directory, portBase: servers.portBase + 20, profileTo: undefined };
-      const cluster = await startCluster({ ...servers, kind, tls, members: 1, ...place });
-      try {
-        await measure(bench, cluster, { load: "fill", inFlight: 250, ...values });
-        await measure(bench, cluster, { load: "put", inFlight: 250, requests: diskPutsPerKey * keys, ...values });
-      } finally {
-        await cluster.stop();
-      }
-      const row = { unit: "MB", digits: 0, wanted: "≤ 1" };
-      const member = join(directory, "m1");
-      table.note({ ...row, name: `disk after ${name}` }, kind, { figure: allocatedMb(member) });
-      const database = allocatedMb(join(member, databaseDirectory[kind]));
-      table.note({ ...row, name: `disk after ${name}, without the WAL` }, kind, { figure: database });
-      rmSync(directory, { recursive: true });
-    }
+  for (const load of diskLoads.filter(({ name }) => bench.only.test(`disk after ${name}`)))
+    for (let turn = 0; turn < bench.turns; turn++)
+      await forEachSide(bench, bench.sides, (side) => measureDiskOf(bench, side, load));
+}
+
+async function measureDiskOf(bench: Bench, side: Side, { name, ...values }: (typeof diskLoads)[number]): Promise<void> {
+  const { tls, table, keys } = bench;
+  const directory = join(bench.servers.directory, `disk-${side.name}`);
+  const place = { ...placeOf(bench, side, bench.sides.indexOf(side)), directory, profileTo: undefined };
+  const cluster = await startCluster({ ...place, tls, members: 1 });
+  let puts: Turn;
+  try {
+    await measure(bench, cluster, { load: "fill", inFlight: 250, ...values });
+    puts = await measure(bench, cluster, { load: "put", inFlight: 250, requests: diskPutsPerKey * keys, ...values });
+  } finally {
+    await cluster.stop();
   }
+  const row = { unit: "MB", digits: 0, wanted: "≤ 1" };
+  const member = join(directory, "m1");
+  table.note({ ...row, name: `disk after ${name}` }, side.name, { ...puts, figure: allocatedMb(member) });
+  const database = allocatedMb(join(member, databaseDirectory[side.kind]));
+  table.note({ ...row, name: `disk after ${name}, without the WAL` }, side.name, { figure: database });
+  rmSync(directory, { recursive: true });
 }
 
 function allocatedMb(directory: string): number {

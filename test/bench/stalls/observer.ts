@@ -65,10 +65,15 @@ export class Observer {
     return this.#revision;
   }
 
-  /** What follows the operation in the background, such as its archiving, counts towards the waits for `afterMs`. */
-  async during(operation: () => Promise<void>, afterMs: number): Promise<Figures> {
+  /**
+   * What follows the operation in the background, such as its archiving, counts towards the waits for `afterMs`.
+   * `keepStep` waits for the other side, if that runs at the same time.
+   */
+  async during(operation: () => Promise<void>, afterMs: number, keepStep: () => Promise<void>): Promise<Figures> {
     this.#isPaused = true;
+    await keepStep();
     await this.#untilAtRest();
+    await keepStep();
     this.#isPaused = false;
     const before = await this.#status();
     this.#revision = before.header?.revision ?? 0;

@@ -49,6 +49,8 @@ export type ClusterOptions = {
   readonly profileTo?: string | undefined;
   /** The peer's program (`etcd`, from PATH). */
   readonly etcd?: string | undefined;
+  /** The root of another checkout, whose store is started. */
+  readonly checkout?: string | undefined;
   /** With it, clients and peers use mutual TLS. */
   readonly tls?: TlsFiles;
   /** Further flags of the members, of Node.js for ours, and further variables. */
@@ -59,13 +61,13 @@ export type ClusterOptions = {
 
 const allNames = ["m1", "m2", "m3"] as const;
 /** The `keelson-store` command, so that a member has the Node.js flags and the environment that a user's has. */
-const storeCommand = join(storeMain, "../../../../deploy/bootstrap/programs/keelson-store.cjs");
+const storeCommand = "deploy/bootstrap/programs/keelson-store.cjs";
 const readyMs = 60_000;
 /** A new member must receive all data first. */
 const replacedMs = 1_800_000;
 
 export async function startCluster(options: ClusterOptions): Promise<BenchCluster> {
-  const { kind, directory, portBase, tls } = options;
+  const { kind, directory, portBase, tls, checkout = join(storeMain, "../../../..") } = options;
   const names = allNames.slice(0, options.members);
   const clientPort = (name: string): number => portBase + 2 * allNames.indexOf(name as "m1");
   const proxied = new Map<string, { readonly advertisedPeer: string }>();
@@ -85,7 +87,7 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
     processes.spawn(name, {
       cluster: names,
       state,
-      command: kind === "etcd" ? [options.etcd ?? "etcd"] : [process.execPath, storeCommand],
+      command: kind === "etcd" ? [options.etcd ?? "etcd"] : [process.execPath, join(checkout, storeCommand)],
       flags: { "quota-backend-bytes": String(8 * 1024 ** 3), ...(tls && mutualTlsFlags(tls)), ...options.flags },
       env: { NODE_OPTIONS: nodeOptionsOf(options, name), ...options.env },
     });

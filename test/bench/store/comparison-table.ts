@@ -1,6 +1,8 @@
-// A table of the medians of two kinds of servers, and their ratio.
+// A table of the medians of a peer and of the store, and their ratio.
 import { median } from "../median.ts";
-import type { ServerKind } from "./cluster.ts";
+import type { Side } from "./sides.ts";
+
+type SideName = Side["name"];
 
 export interface Row {
   readonly name: string;
@@ -19,11 +21,16 @@ export interface Figures {
 }
 
 export class ComparisonTable {
-  readonly #rows = new Map<string, { readonly row: Row; readonly kinds: Map<ServerKind, Figures[]> }>();
+  readonly #rows = new Map<string, { readonly row: Row; readonly kinds: Map<SideName, Figures[]> }>();
+  readonly #peer: SideName;
+
+  constructor(peer: SideName = "etcd") {
+    this.#peer = peer;
+  }
 
   /** Adds one more measurement, and tells of it at once. */
-  note(row: Row, kind: ServerKind, figures: Figures): void {
-    const known = this.#rows.get(row.name) ?? { row, kinds: new Map<ServerKind, Figures[]>() };
+  note(row: Row, kind: SideName, figures: Figures): void {
+    const known = this.#rows.get(row.name) ?? { row, kinds: new Map<SideName, Figures[]>() };
     this.#rows.set(row.name, known);
     known.kinds.set(kind, [...(known.kinds.get(kind) ?? []), figures]);
     const cpu = figures.cpuMicros === undefined ? "" : `, ${figures.cpuMicros.toFixed(0)} us of CPU`;
@@ -32,17 +39,17 @@ export class ComparisonTable {
 
   toString(): string {
     const lines = [
-      ["Load", "etcd", "store", "ratio", "etcd's CPU", "store's CPU", "ratio", "client's CPU", "wanted"],
+      ["Load", this.#peer, "store", "ratio", `${this.#peer}'s CPU`, "store's CPU", "ratio", "client's CPU", "wanted"],
       ["---", "---:", "---:", "---:", "---:", "---:", "---:", "---:", "---"],
     ];
     for (const { row, kinds } of this.#rows.values()) {
-      const [etcd, ours] = [kinds.get("etcd") ?? [], kinds.get("keelson") ?? []];
+      const [peer, ours] = [kinds.get(this.#peer) ?? [], kinds.get("keelson") ?? []];
       const cells = [row.name];
       for (const [of, unit, digits] of [
         [(one: Figures) => one.figure, row.unit, row.digits],
         [(one: Figures) => one.cpuMicros, "µs", 0],
       ] as const) {
-        const [theirs, mine] = [median(etcd.map(of)), median(ours.map(of))];
+        const [theirs, mine] = [median(peer.map(of)), median(ours.map(of))];
         const ratio = theirs === undefined || mine === undefined ? "" : (mine / theirs).toFixed(2);
         cells.push(shown(theirs, unit, digits), shown(mine, unit, digits), ratio);
       }

@@ -1,0 +1,44 @@
+// The two sides of a benchmark of the store: a peer, and this checkout. The peer is etcd, or the store of another checkout.
+import { execFile } from "node:child_process";
+import { resolve } from "node:path";
+import { promisify } from "node:util";
+import type { ServerKind } from "./cluster.ts";
+
+export type Side = {
+  readonly name: ServerKind | "checkout";
+  readonly kind: ServerKind;
+  /** The root of the other checkout. */
+  readonly checkout?: string;
+};
+
+export const checkoutHelp = "the peer is the store of that checkout, and both sides run at the same time";
+
+export function sideOf(kind: ServerKind): Side {
+  return { name: kind, kind };
+}
+
+/**
+ * Builds the other checkout's bundles, and returns both sides. Run them at the same time, and compare CPU time and memory:
+ * on a shared host, turns differ by more than two releases do.
+ */
+export async function sidesWithCheckout(directory: string): Promise<readonly Side[]> {
+  const checkout = resolve(directory);
+  const build = 'await (await import("@keelson/supervisor")).ensureBundles()';
+  await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", build], { cwd: checkout });
+  return [{ name: "checkout", kind: "keelson", checkout }, sideOf("keelson")];
+}
+
+/** Returns a function that resolves for all of `parties` callers when the last one has called it, again and again. */
+export function barrier(parties: number): () => Promise<void> {
+  let waiting = 0;
+  let round = Promise.withResolvers<void>();
+  return () => {
+    const { promise, resolve: release } = round;
+    if (++waiting === parties) {
+      waiting = 0;
+      round = Promise.withResolvers<void>();
+      release();
+    }
+    return promise;
+  };
+}
