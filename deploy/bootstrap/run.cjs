@@ -8,6 +8,7 @@ const { compiledOnce, handToMain } = require("./hand-to-main.cjs");
 const {
   ensureFromCondaForge,
   ensureNightlyPrograms,
+  ensureReleasePrograms,
   ensureTestPrograms,
   ensureVmPrograms,
 } = require("./test-programs.cjs");
@@ -46,7 +47,7 @@ const commands = {
     handOver(nodeBinary(), [join(root, "test/nightly/main.ts"), ...args], { env: compiledOnce(), cwd: root });
   },
   release: (args) => {
-    if (!asksForHelp(args) && !args.includes("--dry-run")) ensureNightlyPrograms();
+    if (!asksForHelp(args) && !args.includes("--dry-run")) ensureReleasePrograms();
     handOver(nodeBinary(), [join(root, "test/nightly/release/main.ts"), ...args], { env: compiledOnce(), cwd: root });
   },
   check: (flags) => {

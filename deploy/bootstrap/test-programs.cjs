@@ -83,13 +83,18 @@ function ensureTestPrograms(isComplete) {
   ensureNewestNode();
 }
 
-function ensureNightlyPrograms() {
+/** Go builds the client of the ledger. */
+function ensureReleasePrograms() {
   ensureTestPrograms(true);
+  ensureFromCondaForge("go");
+}
+
+function ensureNightlyPrograms() {
+  ensureReleasePrograms();
   if (ensureTools({ pg_lsclusters: "postgresql" }).length > 0)
     say("PostgreSQL is missing; the power cut test will be skipped");
   ensureTools({ patroni: "patroni", tcpdump: "tcpdump", wg: "wireguard-tools", "wireguard-go": "wireguard-go" });
   ensureTools({ haproxy: "haproxy", nginx: "nginx" });
-  ensureFromCondaForge("go");
   ensureCrictl();
   ensureFromCondaForge("helm");
 }
@@ -138,4 +143,10 @@ function ensureFromCondaForge(command) {
     say(`${wanted} could not be installed; its tests cannot run`);
 }
 
-module.exports = { ensureFromCondaForge, ensureNightlyPrograms, ensureTestPrograms, ensureVmPrograms };
+module.exports = {
+  ensureFromCondaForge,
+  ensureNightlyPrograms,
+  ensureReleasePrograms,
+  ensureTestPrograms,
+  ensureVmPrograms,
+};
