@@ -11,7 +11,7 @@ import { requestAttacks } from "./attacks/requests.ts";
 import type { StoreCluster } from "./cluster.ts";
 import { Oracle, type Finding } from "./oracle.ts";
 
-export const attacks: readonly Attack[] = [
+const attacks: readonly Attack[] = [
   ...byteAttacks,
   ...certificateAttacks,
   ...frameAttacks,
@@ -44,11 +44,7 @@ export async function* runRound(options: RoundOptions): AsyncGenerator<Verdict> 
 }
 
 /** One attack and what it left. */
-export async function runAttack(
-  oracle: Oracle,
-  attack: Attack,
-  { cluster, seed, attackMs }: RoundOptions,
-): Promise<Verdict> {
+async function runAttack(oracle: Oracle, attack: Attack, { cluster, seed, attackMs }: RoundOptions): Promise<Verdict> {
   const since = performance.now();
   const prng = createPrng(`${seed}/${attack.name}`);
   await oracle.begin();

@@ -1,7 +1,5 @@
-// Proves that the chaos runner works as a command and that three scenarios find no violation: the leader killed under
-// load, all members killed under full write load, and the leader partitioned. Latency objectives are not checked, since
-// the machine may be busy. Also proves that rounds end in one summary, that the checkers find every planted violation
-// and none without a fault, and that an interrupted run leaves nothing behind.
+// Proves that `keelson chaos` works as a command: its list, its reports, its summary of several rounds, and that an interrupted
+// run leaves nothing behind. The nightly tier `chaos` runs the scenarios themselves, and all planted violations.
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -33,8 +31,8 @@ describe("keelson chaos", () => {
     expect([code, err]).toEqual([1, "keelson chaos: no scenario named no-such-thing; see: keelson chaos list\n"]);
   });
 
-  test.each(["leader-kill", "kill-everything", "partition-leader"])("%s", async (scenario) => {
-    const { out, err } = await keelson("chaos", scenario, "--seconds", "3", "--json", "--port-base", "30760");
+  test("--json prints the report of a run", async () => {
+    const { out, err } = await keelson("chaos", "leader-kill", "--seconds", "3", "--json", "--port-base", "30760");
     expect(out, err).toMatch(/^\{/);
     const report = JSON.parse(out) as Report;
     expect(report.violations).toEqual([]);
@@ -59,11 +57,8 @@ describe("keelson chaos", () => {
     }
   });
 
-  // A few of each kind; `npm run chaos -- planted` proves them all, in minutes.
-  const lies = ["an acknowledged write is dropped", "a watch misses an event", "a member's state has another hash"];
-  const planted = ["nothing, in a store", ...lies, "nothing, in a whole cluster", "a ReplicaSet has a pod too many"];
-
-  test("the checkers find what is planted, and nothing else", { timeout: 420_000 }, async () => {
+  test("`planted` runs only the violation that is named", { timeout: 420_000 }, async () => {
+    const planted = ["an acknowledged write is dropped"];
     const { out, err } = await keelson("chaos", "planted", ...planted, "--json", "--port-base", "30760");
     const proofs = JSON.parse(out) as { readonly planted: string; readonly found: boolean }[];
     expect(

@@ -33,7 +33,7 @@ export const groups: readonly Group[] = [
       "test/e2e/store-{client-proxies,etcdctl-check,filled-disk,import,log-files,replica,replica-link,slow-link}.test.ts",
       "test/e2e/{bad-start,dashboard,foreground,manual,package,store-streaming}.test.ts",
       "test/e2e/projects/*.test.ts",
-      "test/e2e/{archived-history,chaos,chaos-drill,chaos-operator,compose,feed-faults,feed-mirrors,feed-snapshot,fresh-clone,local-ca-rotation,lock-handovers,move-manual,operator,plan,plan-charts,record-many-resources,scheduled-backup,store-abuse,store-fairness,test-cluster-long,undo}.test.ts",
+      "test/e2e/{archived-history,chaos,chaos-drill,chaos-operator,compose,feed-faults,feed-mirrors,feed-snapshot,fresh-clone,local-ca-rotation,lock-handovers,move-manual,plan,plan-charts,record-many-resources,scheduled-backup,store-fairness,test-cluster-long,undo}.test.ts",
     ],
   },
   {
