@@ -13,14 +13,6 @@ const benches: Readonly<Record<string, { readonly what: string; readonly load: (
     what: "10,000 pods of one Deployment on 1,000 simulated nodes: rate, CPU per pod by process",
     load: async () => (await import("./cluster.ts")).cluster,
   },
-  dashboard: {
-    what: "100,000 pods in a browser: first page, scrolling, filtering, what is sent",
-    load: async () => (await import("./dashboard.ts")).dashboard,
-  },
-  dns: {
-    what: "cluster DNS: responses per second, and CPU time per response",
-    load: async () => (await import("./dns.ts")).dns,
-  },
   envtest: {
     what: "the start of envtest beside upstream's programs, and the reset of a test cluster",
     load: async () => (await import("./envtest.ts")).envtest,
@@ -37,29 +29,13 @@ const benches: Readonly<Record<string, { readonly what: string; readonly load: (
     what: "a month of 100 nodes: its archive, its index, and log, blame and why at its far end",
     load: async () => (await import("./history.ts")).history,
   },
-  kubelets: {
-    what: "API server CPU time per kubelet, in a small and a large cluster",
-    load: async () => (await import("./kubelets.ts")).kubelets,
-  },
   libraries: {
     what: "metrics, the DNS codec and HTTP/2 beside the libraries that could replace them",
     load: async () => (await import("./libraries.ts")).libraries,
   },
-  logs: {
-    what: "20,000 log lines a second from one node, and API write latency with and without them",
-    load: async () => (await import("./logs.ts")).logs,
-  },
   manual: {
     what: "every figure of docs/reference/performance.md, or of the sections whose titles have the given words",
     load: async () => (await import("./manual.ts")).manual,
-  },
-  nodes: {
-    what: "real containers: time to Running, a full node, a rolling restart under load",
-    load: async () => (await import("./nodes.ts")).nodes,
-  },
-  overload: {
-    what: "leases and elections while one client floods an API server or the store",
-    load: async () => (await import("./overload.ts")).overload,
   },
   plan: {
     what: "keelson plan on 1,000 and 10,000 pods: an apply, a drain and a lost zone",
@@ -81,10 +57,6 @@ const benches: Readonly<Record<string, { readonly what: string; readonly load: (
     what: "clusterloader2 on 5,000 nodes and 150,000 pods, while the store's leaders are killed",
     load: async () => (await import("./scale.ts")).scale,
   },
-  scheduler: {
-    what: "scheduling throughput with the workloads of upstream's scheduler_perf",
-    load: async () => (await import("./scheduler.ts")).scheduler,
-  },
   stalls: {
     what: "small requests beside each of the largest operations, on 10 GB: waits, elections, memory",
     load: async () => (await import("./stalls.ts")).stalls,
@@ -96,10 +68,6 @@ const benches: Readonly<Record<string, { readonly what: string; readonly load: (
   store: {
     what: "the store against etcd: throughput, watchers, failover, as ratios",
     load: async () => (await import("./store.ts")).store,
-  },
-  "store-cpu": {
-    what: "CPU time per put, by member and thread",
-    load: async () => (await import("./store-cpu.ts")).storeCpu,
   },
   "store-go": {
     what: "the store against etcd with mutual TLS and the official Go client: rates, latencies, memory",
