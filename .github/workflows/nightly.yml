@@ -9,36 +9,57 @@ permissions:
   contents: read
 
 jobs:
-  tier:
+  part:
     strategy:
       fail-fast: false
       matrix:
-        # Each tier of test/nightly/tiers.ts on a machine of its own, except those that need a manual setup.
-        tier:
+        # Each part of test/nightly/tiers.ts on a machine of its own, except those that need a manual setup.
+        part:
           [
-            e2e,
-            machines,
+            e2e-store,
+            e2e-history,
+            e2e-commands,
+            machines-upgrades,
+            machines-recovery,
+            machines-network,
+            machines-operations,
             nodes,
-            vm,
+            vm-restarts,
+            vm-exhaustion,
+            vm-network,
+            vm-upgrade,
+            vm-rollback,
+            vm-kubelet,
+            vm-lost-machine,
             conformance,
             gateway-api,
             plan,
-            chaos,
-            application,
-            operator-chaos,
+            chaos-store,
+            chaos-cluster,
+            chaos-machines,
+            chaos-application,
+            application-networks,
+            application-overload,
+            operator-chaos-bugs,
+            operator-chaos-correct,
             backup,
             parity,
-            soak,
+            soak-load,
+            soak-cluster,
             fuzzing,
-            history,
+            history-rights,
+            history-incidents,
+            history-twins,
             recording,
-            ledger,
+            ledger-simulated,
+            ledger-processes,
             recoveries,
-            planted,
+            planted-store,
+            planted-cluster,
             simulation,
           ]
     uses: ./.github/workflows/on-debian.yml
     with:
-      command: npm run nightly -- ${{ matrix.tier }} --logs .cache/artifact
-      timeout-minutes: 240
-      artifact: nightly-${{ matrix.tier }}
+      command: npm run nightly -- ${{ matrix.part }} --logs .cache/artifact
+      timeout-minutes: 120
+      artifact: nightly-${{ matrix.part }}

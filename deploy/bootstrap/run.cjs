@@ -43,7 +43,7 @@ const commands = {
     handOver("vitest", [...(args.includes("--watch") ? [] : ["run"]), ...args], { env: environment(), cwd: root }),
   nightly: (args) => {
     if (args.includes("--release")) return commands.release(args.filter((word) => word !== "--release"));
-    if (!asksForHelp(args) && !args.includes("--status")) ensureNightlyPrograms();
+    if (!asksForHelp(args) && !args.includes("--dry-run")) ensureNightlyPrograms();
     handOver(nodeBinary(), [join(root, "test/nightly/main.ts"), ...args], { env: compiledOnce(), cwd: root });
   },
   release: (args) => {

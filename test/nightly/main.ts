@@ -1,19 +1,16 @@
-// `npm run nightly`: runs the long tiers one after another, prints one line for each and keeps their logs. Exit code 1 when a
-// tier fails, and otherwise 2 when one is inconclusive.
+// `npm run nightly`: runs the parts of the long tiers one after another, prints one line for each and keeps their logs. Exit code 1
+// when a part fails, and otherwise 2 when one is inconclusive.
 import { randomInt } from "node:crypto";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
-import { repository } from "../docs/documents.ts";
-import { cleanCommit, type Pass, readPasses, recordOutcome } from "./passes.ts";
-import { exitCodes, minutesOf, outcomeLine, type Verdict, worstOf } from "./run-tier.ts";
-import { interruption, logsFlag, newLogsFolder, runInCheckout, seedFlag } from "./settings.ts";
-import { type Budget, type NightlyTier, nightlyTiers } from "./tiers.ts";
+import { exitCodes, outcomeLine, type Verdict, worstOf } from "./run-tier.ts";
+import { describeCommands, interruption, logsFlag, newLogsFolder, runInCheckout, seedFlag } from "./settings.ts";
+import { type Budget, isNamed, type NightlyPart, nightlyParts, partMinutesMax } from "./tiers.ts";
 
-type Settings = Budget & { readonly logs: string; readonly isResumed: boolean; readonly signal: AbortSignal };
+type Settings = Budget & { readonly logs: string; readonly signal: AbortSignal };
 
-const passesFile = join(repository, ".cache/nightly/passes.json");
-/** A command may take this much longer than `--minutes`. The slowest ones have a fixed amount of work. */
-const overrunMinutesMax = 180;
+/** A command that takes this much longer than `--minutes` hangs. */
+const overrunMinutesMax = 2 * partMinutesMax;
 
 const flags = {
   seed: seedFlag,
@@ -22,17 +19,18 @@ const flags = {
     default: 10,
     min: 1,
     max: 1_440,
-    help: "length of each soak, fuzzing and simulation command",
+    help: "length of each command of soak-load, fuzzing and simulation",
   },
   logs: logsFlag,
-  resume: { kind: "bool", default: false, help: "skip the tiers that have passed on this commit" },
-  status: { kind: "bool", default: false, help: "run nothing, and print the commit on which each tier last passed" },
+  "dry-run": { kind: "bool", default: false, help: "print the parts and their commands" },
 } as const satisfies FlagSpec;
 
-const help = `Usage: npm run nightly -- [TIER…] [flags]
-Runs the named tiers, or all. Needs root. With --release, this is npm run release.
+const help = `Usage: npm run nightly -- [TIER|PART…] [flags]
+Runs the named tiers and parts, or all. A tier's name, such as machines, selects all its parts. Needs root.
+With --release, this is npm run release.
 
-${nightlyTiers.map(({ name, summary }) => `  ${name.padEnd(12)} ${summary}`).join("\n")}
+  ${"part".padEnd(21)} min  runs
+${nightlyParts.map(({ name, minutes, summary }) => `  ${name.padEnd(22)} ${String(minutes).padStart(2)}  ${summary}`).join("\n")}
 
 ${flagsHelp(flags)}`;
 
@@ -46,58 +44,33 @@ async function main(argv: readonly string[]): Promise<number> {
   const parsed = parseFlags(flags, { argv, env: {} });
   if (!parsed.ok) return refuse(parsed.problems.join("; "));
   const names = parsed.positional.map((name) => name.toLowerCase());
-  const unknown = names.filter((name) => !nightlyTiers.some((tier) => tier.name === name));
-  if (unknown.length > 0) return refuse(`no tier is called ${unknown.join(", ")}`);
-  const tiers = nightlyTiers.filter(({ name }) => names.length === 0 || names.includes(name));
-  const passes = readPasses(passesFile);
-  if (parsed.values.status) {
-    for (const { name } of tiers) say(describePass(name, passes[name]));
-    return 0;
-  }
+  const unknown = names.filter((name) => !nightlyParts.some((part) => isNamed(part, name)));
+  if (unknown.length > 0) return refuse(`no tier or part is called ${unknown.join(", ")}`);
+  const parts = nightlyParts.filter((part) => names.length === 0 || names.some((name) => isNamed(part, name)));
 
   const { values } = parsed;
-  const settings: Settings = {
-    seed: values.seed || randomInt(1, seedFlag.max),
-    minutes: values.minutes,
-    logs: resolve(values.logs ?? newLogsFolder()),
-    isResumed: values.resume,
-    signal: interruption(),
-  };
-  return runNightly(tiers, settings);
+  const budget = { seed: values.seed || randomInt(1, seedFlag.max), minutes: values.minutes };
+  if (values["dry-run"]) {
+    for (const part of parts) say(describeCommands({ ...part, commands: part.commands(budget) }));
+    return 0;
+  }
+  return runNightly(parts, { ...budget, logs: resolve(values.logs ?? newLogsFolder()), signal: interruption() });
 }
 
-async function runNightly(tiers: readonly NightlyTier[], settings: Settings): Promise<number> {
+async function runNightly(parts: readonly NightlyPart[], settings: Settings): Promise<number> {
   say(`seed ${settings.seed}, logs in ${settings.logs}`);
-  const passes = readPasses(passesFile);
   const limitMs = (settings.minutes + overrunMinutesMax) * 60_000;
   const verdicts: Verdict[] = [];
-  for (const tier of tiers) {
-    const commit = cleanCommit(repository);
-    if (settings.isResumed && commit !== undefined && passes[tier.name]?.commit === commit) {
-      say(describePass(tier.name, passes[tier.name]));
-      verdicts.push("pass");
-      continue;
-    }
+  for (const part of parts) {
     const startedMs = performance.now();
-    const outcome = await runInCheckout({ ...tier, commands: tier.commands(settings) }, { ...settings, limitMs });
-    const tookMs = performance.now() - startedMs;
-    const { verdict } = outcome;
-    say(outcomeLine(tier.name, outcome, tookMs));
-    verdicts.push(verdict);
-    if (commit === undefined || commit !== cleanCommit(repository) || settings.signal.aborted) continue;
-    const pass = { date: new Date().toISOString(), seconds: Math.round(tookMs / 1_000) };
-    recordOutcome(passesFile, tier.name, commit, verdict === "pass" ? pass : undefined);
+    const outcome = await runInCheckout({ ...part, commands: part.commands(settings) }, { ...settings, limitMs });
+    say(outcomeLine(part.name, outcome, performance.now() - startedMs));
+    verdicts.push(outcome.verdict);
   }
   const count = (wanted: Verdict): number => verdicts.filter((verdict) => verdict === wanted).length;
   const inconclusive = count("inconclusive") === 0 ? "" : `, ${count("inconclusive")} inconclusive`;
   say(`${count("pass")} passed, ${count("fail")} failed${inconclusive}`);
   return exitCodes[worstOf(verdicts)];
-}
-
-function describePass(tier: string, pass: Pass | undefined): string {
-  if (pass === undefined) return `     ${tier.padEnd(21)} has not passed`;
-  const when = `passed on ${pass.commit.slice(0, 8)}, ${pass.date.slice(0, 10)}`;
-  return `ok   ${tier.padEnd(21)} ${minutesOf(pass.seconds * 1_000).padStart(5)} min  ${when}`;
 }
 
 function refuse(problem: string): number {

@@ -1,4 +1,4 @@
-// Runs the commands of one nightly tier, with their output in a log file, and describes the outcome in one line.
+// Runs the commands of one nightly part or release step, with their output in a log file, and describes the outcome in one line.
 import { spawn } from "node:child_process";
 import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
 import { stripVTControlCharacters } from "node:util";
@@ -59,7 +59,7 @@ export function worstOf(verdicts: readonly Verdict[]): Verdict {
 
 export function outcomeLine(name: string, { verdict, summary }: Outcome, tookMs: number): string {
   const word = verdict === "pass" ? "ok  " : verdict.toUpperCase();
-  return `${word} ${name.padEnd(21)} ${minutesOf(tookMs).padStart(5)} min  ${summary}`;
+  return `${word} ${name.padEnd(22)} ${minutesOf(tookMs).padStart(5)} min  ${summary}`;
 }
 
 export function minutesOf(ms: number): string {

@@ -6,6 +6,9 @@ import { bundledEnvironment } from "../suite/bundled-programs.ts";
 import { type Outcome, runTier, type TierRun } from "./run-tier.ts";
 import type { TierSettings } from "./tiers.ts";
 
+/** A part of the nightly run, or a step of the release check. */
+type Commands = TierSettings & Pick<TierRun, "commands"> & { readonly name: string };
+
 export const seedFlag = {
   kind: "int",
   default: 0,
@@ -31,9 +34,15 @@ export function interruption(): AbortSignal {
   return controller.signal;
 }
 
-/** Runs the commands of a tier or a step as CI would, with their output in a log that has its name. */
+/** For `--dry-run`. */
+export function describeCommands({ name, program = "node", selection, commands }: Commands): string {
+  const prefix = selection === undefined ? program : `KEELSON_TESTS=${selection} ${program}`;
+  return [name, ...commands.map((words) => `    ${prefix} ${words.join(" ")}`)].join("\n");
+}
+
+/** Runs the commands as CI would, with their output in a log that has the name of the part or step. */
 export async function runInCheckout(
-  tier: TierSettings & Pick<TierRun, "commands"> & { readonly name: string },
+  tier: Commands,
   { logs, signal, limitMs }: Pick<TierRun, "signal" | "limitMs"> & { readonly logs: string },
 ): Promise<Outcome> {
   const { name, program, commands } = tier;

@@ -23,7 +23,7 @@ export const allowedSkips: readonly AllowedSkip[] = [
   {
     file: "test/e2e/secret-marker.test.ts",
     name: /^no page of the dashboard/,
-    reason: "visits up to 60 pages; the nightly tier e2e runs it",
+    reason: "visits up to 60 pages; the nightly part e2e-history runs it",
   },
   {
     file: "services/kube-proxy/proof/packets.test.ts",

@@ -1,5 +1,5 @@
 // What `npm test` runs for each value of KEELSON_TESTS: passes of vitest, and programs that count as one test each.
-import { groups, type Tier } from "./tiers.ts";
+import { type Group, groups, type Tier } from "./tiers.ts";
 
 export type Step = { readonly name: string; readonly args: readonly string[] };
 
@@ -17,22 +17,31 @@ const simulatedClusters = ["test/sim/**", "test/history/**", "test/backup/**", "
 
 const compat: Step = { name: "compat: what earlier releases offered is there", args: ["test/compat/main.ts"] };
 
-/** `quick` is the default, and must end within five minutes on two cores. `all` is CI, and `npm run nightly` runs the others. */
-export const selections = {
+/** The groups of end-to-end tests that CI leaves out. */
+export const nightlyGroups: readonly Group[] = groups.filter(({ tier }) => tier !== "quick" && tier !== "ci");
+
+/**
+ * `quick` is the default, and must end within five minutes on two cores. `all` is CI. The others are the tiers that CI leaves
+ * out, and each of their groups by itself.
+ */
+export const selections: Readonly<Record<string, Selection>> = {
   quick: { passes: [tidy, unit(simulatedClusters), endToEnd("quick")], programs: [compat, simulation(20)] },
   all: { passes: [tidy, unit([]), endToEnd("quick", "ci")], programs: [compat, simulation(20)] },
   slow: { passes: [endToEnd("slow")], programs: [] },
   machines: { passes: [endToEnd("machines")], programs: [] },
-  nodes: { passes: [endToEnd("nodes")], programs: [] },
-  docker: { passes: [endToEnd("docker")], programs: [] },
-} as const satisfies Readonly<Record<string, Selection>>;
+  ...Object.fromEntries(nightlyGroups.map((group) => [group.name, { passes: [passOf([group])], programs: [] }])),
+};
 
 function unit(leftOut: readonly string[]): Step {
   return { name: "unit, property, datadriven", args: leftOut.map((pattern) => `--exclude=${pattern}`) };
 }
 
 function endToEnd(...tiers: readonly Tier[]): Step {
-  const projects = groups.filter(({ tier }) => tiers.includes(tier)).map(({ name }) => `--project=${name}`);
+  return passOf(groups.filter(({ tier }) => tiers.includes(tier)));
+}
+
+export function passOf(chosen: readonly Group[]): Step {
+  const projects = chosen.map(({ name }) => `--project=${name}`);
   return { name: "end to end", args: ["--config", "test/e2e/vitest.config.ts", ...projects] };
 }
 

@@ -23,17 +23,46 @@ export const groups: readonly Group[] = [
   { name: "docker", tier: "docker", include: ["test/e2e/nodes/docker.test.ts"] },
   // Real containers under faults.
   { name: "nodes", tier: "nodes", include: ["test/e2e/nodes/**/*.test.ts"] },
-  // Clusters of several machines, from `init` to upgrades and disasters.
-  { name: "machines", tier: "machines", include: ["test/e2e/machines*.test.ts"] },
-  // Clusters that are broken, flooded or filled for minutes, and the long tests of packages, manual and dashboard.
+  // Each of the following groups is a part of the nightly run, whose minutes test/nightly/tiers.ts states and limits.
   {
-    name: "slow",
+    name: "machines-upgrades",
+    tier: "machines",
+    include: ["test/e2e/machines-{upgrade*,releases,reconfigure-all,flag-files,ca-rotation}.test.ts"],
+  },
+  {
+    name: "machines-recovery",
+    tier: "machines",
+    include: ["test/e2e/machines-{all-lost,continuous-backup,disaster,feed,standby*,survivors}.test.ts"],
+  },
+  {
+    name: "machines-network",
+    tier: "machines",
+    include: [
+      "test/e2e/machines-{address,containers,dns-scaling,dual-stack,firewall,floating-ip,load-balancer}.test.ts",
+    ],
+  },
+  { name: "machines-operations", tier: "machines", include: ["test/e2e/machines*.test.ts"] },
+  {
+    name: "e2e-store",
     tier: "slow",
     include: [
-      "test/e2e/store-{client-proxies,etcdctl-check,filled-disk,import,log-files,replica,replica-link,slow-link}.test.ts",
-      "test/e2e/{bad-start,dashboard,foreground,manual,package,store-streaming}.test.ts",
+      "test/e2e/store-{client-proxies,etcdctl-check,fairness,filled-disk,import,log-files,replica,replica-link,slow-link,streaming}.test.ts",
+      "test/e2e/lock-handovers.test.ts",
+    ],
+  },
+  {
+    name: "e2e-history",
+    tier: "slow",
+    include: [
+      "test/e2e/{archived-history,dashboard,feed-faults,feed-mirrors,feed-snapshot,plan,plan-charts,record-many-resources,undo}.test.ts",
+    ],
+  },
+  {
+    name: "e2e-commands",
+    tier: "slow",
+    include: [
+      "test/e2e/{bad-start,chaos,chaos-drill,chaos-operator,compose,foreground,fresh-clone,local-ca-rotation,manual,move-manual,package,scheduled-backup,test-cluster-long}.test.ts",
       "test/e2e/projects/*.test.ts",
-      "test/e2e/{archived-history,chaos,chaos-drill,chaos-operator,compose,feed-faults,feed-mirrors,feed-snapshot,fresh-clone,local-ca-rotation,lock-handovers,move-manual,plan,plan-charts,record-many-resources,scheduled-backup,store-fairness,test-cluster-long,undo}.test.ts",
     ],
   },
   {

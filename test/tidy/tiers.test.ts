@@ -1,11 +1,12 @@
-// Proves that every test file runs exactly once, in CI or at night, by asking vitest which files each pass would run.
+// Proves that every test file runs exactly once, in CI or at night, by asking vitest which files each pass would run. Also
+// checks that the nightly run comes in short parts, and that its workflow runs them all.
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { nightlyTiers } from "../nightly/tiers.ts";
-import { selections, type Step } from "../suite/selections.ts";
+import { nightlyParts, partMinutesMax } from "../nightly/tiers.ts";
+import { nightlyGroups, passOf, selections, type Step } from "../suite/selections.ts";
 import { readSources, repository } from "./sources.ts";
 
 async function filesOf({ args }: Step): Promise<readonly string[]> {
@@ -15,10 +16,8 @@ async function filesOf({ args }: Step): Promise<readonly string[]> {
 }
 
 test("every test file belongs to exactly one of CI and the nightly run", { timeout: 120_000 }, async () => {
-  const nightly = nightlyTiers.flatMap(({ selection }) =>
-    selection === undefined ? [] : selections[selection].passes,
-  );
-  const run = (await Promise.all([...selections.all.passes, ...nightly].map(filesOf))).flat();
+  const passes = [...(selections["all"]?.passes ?? []), passOf(nightlyGroups)];
+  const run = (await Promise.all(passes.map(filesOf))).flat();
   const wrong = readSources()
     .filter(({ path }) => path.endsWith(".test.ts"))
     .map(({ path }) => ({ path, runs: run.filter((file) => file === path).length }))
@@ -26,9 +25,18 @@ test("every test file belongs to exactly one of CI and the nightly run", { timeo
   expect(wrong).toEqual([]);
 });
 
-test("the nightly workflow runs every tier that installs what it needs", () => {
+test("each group that CI leaves out is selected by exactly one nightly part", () => {
+  const selected = nightlyParts.flatMap(({ selection }) => selection ?? []);
+  expect(selected.toSorted()).toEqual(nightlyGroups.map(({ name }) => name).toSorted());
+});
+
+test(`no nightly part takes more than ${partMinutesMax} minutes`, () => {
+  expect(nightlyParts.filter(({ minutes }) => minutes > partMinutesMax).map(({ name }) => name)).toEqual([]);
+});
+
+test("the nightly workflow runs every part that installs what it needs", () => {
   const workflow = readFileSync(join(repository, ".github/workflows/nightly.yml"), "utf8");
-  expect(/^ +tier:\s+\[([^\]]*)\]/m.exec(workflow)?.[1]?.match(/[\w-]+/g)).toEqual(
-    nightlyTiers.filter(({ needsManualSetup }) => needsManualSetup !== true).map(({ name }) => name),
+  expect(/^ +part:\s+\[([^\]]*)\]/m.exec(workflow)?.[1]?.match(/[\w-]+/g)).toEqual(
+    nightlyParts.filter(({ needsManualSetup }) => needsManualSetup !== true).map(({ name }) => name),
   );
 });

@@ -6,10 +6,10 @@ import { writeWhole } from "@keelson/adapters/whole-file";
 import { productVersion } from "@keelson/base";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import { repository } from "../../docs/documents.ts";
-import { cleanCommit } from "../passes.ts";
 import { exitCodes, minutesOf } from "../run-tier.ts";
-import { interruption, logsFlag, newLogsFolder, runInCheckout, seedFlag } from "../settings.ts";
+import { describeCommands, interruption, logsFlag, newLogsFolder, runInCheckout, seedFlag } from "../settings.ts";
 import { checkRelease, type PassedSteps } from "./check.ts";
+import { cleanCommit } from "./clean-commit.ts";
 import { releaseSteps } from "./steps.ts";
 
 const passedFile = join(repository, ".cache/nightly/release.json");
@@ -41,8 +41,7 @@ async function main(argv: readonly string[]): Promise<number> {
     commands: step.commands({ seed, scratch: logs }),
   }));
   if (values["dry-run"]) {
-    for (const { name, program = "node", commands } of steps)
-      say([name, ...commands.map((words) => `    ${program} ${words.join(" ")}`)].join("\n"));
+    for (const step of steps) say(describeCommands(step));
     return 0;
   }
   const commit = cleanCommit(repository);

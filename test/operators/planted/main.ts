@@ -1,5 +1,5 @@
 // Proves `keelson chaos operator` on an operator in Go: each planted bug is found within five minutes, by a fault that
-// can show it, and the correct operator gives no report. Arguments name the bugs to try, or `correct`.
+// can show it, and the correct operator gives no report. Arguments name the bugs to try, `bugs` for all, or `correct`.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -49,7 +49,8 @@ const { values, positional } = parsed;
 const scratch = mkdtempSync(join(tmpdir(), "keelson-planted-"));
 try {
   const operator = values.operator ?? (await build());
-  for (const name of positional.length > 0 ? positional : [...Object.keys(bugs), "correct"]) {
+  const wanted = positional.length > 0 ? positional : ["bugs", "correct"];
+  for (const name of wanted.flatMap((word) => (word === "bugs" ? Object.keys(bugs) : [word]))) {
     const began = performance.now();
     const report = await search(operator, name);
     const seconds = Math.round((performance.now() - began) / 1000);
