@@ -48,14 +48,11 @@ export function releaseSteps(version: string): readonly ReleaseStep[] {
       name: "seeds",
       runsSources: true,
       commands: ({ seed }) => [
-        ...["store", "cluster", "ledger", "recoveries"].map((world) => [
-          "test/sim/main.ts",
-          `--world=${world}`,
-          `--seed=${seed}`,
-          "--minutes=3",
-          "--workers=2",
-          "--quiet",
-        ]),
+        simulation("store", seed),
+        simulation("cluster", seed),
+        // Each seed runs once, as at night. A batch must produce every kind of event, which needs many seeds.
+        [...simulation("ledger", seed), "--once"],
+        [...simulation("recoveries", seed), "--once"],
         ["test/sim/lifecycle/main.ts", `--seed=${seed}`, "--seeds=4000"],
         ["test/backup/judge/main.ts", `--seed=${seed}`, "--seeds=400"],
       ],
@@ -79,4 +76,8 @@ export function releaseSteps(version: string): readonly ReleaseStep[] {
       ],
     },
   ];
+}
+
+function simulation(world: string, seed: number): readonly string[] {
+  return ["test/sim/main.ts", `--world=${world}`, `--seed=${seed}`, "--minutes=3", "--workers=2", "--quiet"];
 }
