@@ -26,7 +26,7 @@ ${open.join("\n")}
 Between machines in one subnet, pod traffic is routed without encapsulation, so the network must also carry packets from and to the pod
 range (\`--pod-network-cidr\`).
 
-Allow ICMP echo between nodes too. Without it, traffic [leaves a lost node](../networking/lost-nodes.md#firewalls) only when that is NotReady.
+Allow ICMP echo between nodes too. Without it, traffic [leaves a lost node](../networking/lost-nodes.md#firewalls) only when its Node becomes NotReady.
 
 These ports are bound to loopback. They must be free, and need no firewall rule:
 
