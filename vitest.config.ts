@@ -18,9 +18,9 @@ export default defineConfig({
     exclude: [
       "**/node_modules/**",
       "test/e2e/**",
-      "test/event-log/**",
+      "test/integration/event-log/**",
       "test/parity/**",
-      "test/tidy/**",
+      "test/static/tidy/**",
       "**/proof/**",
     ],
     // The summary at the end of a run has a failure's message, but not its diff.

@@ -1,12 +1,12 @@
-// `npm test`: runs the tests that KEELSON_TESTS selects (test/suite/selections.ts) and ends with `N passed, N failed`. With
+// `npm test`: runs the tests that KEELSON_TESTS selects (test/runners/suite/selections.ts) and ends with `N passed, N failed`. With
 // arguments, only the tests of CI that vitest finds by them run. With CI=true a skipped test fails the run unless it is listed.
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { exitCodes } from "./nightly/run-tier.ts";
-import { type Selection, selections } from "./suite/selections.ts";
-import { type Report, Totals } from "./suite/totals.ts";
+import { exitCodes } from "./runners/nightly/run-tier.ts";
+import { type Selection, selections } from "./runners/suite/selections.ts";
+import { type Report, Totals } from "./runners/suite/totals.ts";
 
 const filters = process.argv.slice(2);
 const wanted = (process.env["KEELSON_TESTS"] || (filters.length > 0 ? "all" : "quick")).toLowerCase();

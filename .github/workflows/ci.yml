@@ -24,7 +24,7 @@ jobs:
     with:
       command: >-
         mkdir -p .cache/artifact && npm pack --pack-destination .cache/artifact &&
-        cp test/platforms/smoke-main.ts .cache/artifact/smoke.mts
+        cp test/interop/platforms/smoke-main.ts .cache/artifact/smoke.mts
       timeout-minutes: 15
       artifact: package
 

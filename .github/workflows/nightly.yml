@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Each part of test/nightly/tiers.ts on a machine of its own, except those that need a manual setup.
+        # Each part of test/runners/nightly/tiers.ts on a machine of its own, except those that need a manual setup.
         part:
           [
             e2e-store,

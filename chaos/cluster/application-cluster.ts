@@ -9,7 +9,7 @@ import { createAuthority, issueCertificate } from "@keelson/pki";
 import { rank } from "../../services/kube-proxy/src/announcer/election.ts";
 import { eventually } from "../../test/e2e/local-cluster.ts";
 import { whyNoMachine } from "../../test/e2e/offline-machine.ts";
-import { Lab, outputOf } from "../../test/machines/lab.ts";
+import { Lab, outputOf } from "../../test/fixtures/machines/lab.ts";
 import type { Credentials } from "../traffic/application/probe.ts";
 import { applicationObjects, gatewayDefinitions } from "./application-objects.ts";
 

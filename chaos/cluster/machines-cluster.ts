@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { AppError } from "@keelson/base";
 import { runCommand, temporaryDirectory } from "../../test/e2e/local-cluster.ts";
 import { whyNoMachine } from "../../test/e2e/offline-machine.ts";
-import type { Written } from "../../test/machines/steady-writer.ts";
+import type { Written } from "../../test/fixtures/machines/steady-writer.ts";
 
-const program = join(import.meta.dirname, "../../test/machines/main.ts");
+const program = join(import.meta.dirname, "../../test/fixtures/machines/main.ts");
 const writer = join(import.meta.dirname, "../../test/e2e/steady-writer-program.ts");
 const kubeconfig = ["--kubeconfig", "/etc/kubernetes/admin.conf"];
 

@@ -1,6 +1,6 @@
 // Faults of the network between the machines of a lab. The rules are in the bridge that joins them, so no machine can see or
 // remove them, and a dropped packet causes no error at its sender.
-import type { Lab } from "../../test/machines/lab.ts";
+import type { Lab } from "../../test/fixtures/machines/lab.ts";
 
 const table = "bridge chaos";
 

@@ -8,6 +8,6 @@ const staticChecks = [
 ];
 
 /** `npm test` runs it too, so CI checks with `--no-tidy`. */
-const tidy = ["vitest", "run", "--config", "test/tidy/vitest.config.ts", "--no-isolate", "--reporter=dot"];
+const tidy = ["vitest", "run", "--config", "test/static/tidy/vitest.config.ts", "--no-isolate", "--reporter=dot"];
 
 module.exports = { staticChecks, tidy };

@@ -44,11 +44,14 @@ const commands = {
   nightly: (args) => {
     if (args.includes("--release")) return commands.release(args.filter((word) => word !== "--release"));
     if (!asksForHelp(args) && !args.includes("--dry-run")) ensureNightlyPrograms();
-    handOver(nodeBinary(), [join(root, "test/nightly/main.ts"), ...args], { env: compiledOnce(), cwd: root });
+    handOver(nodeBinary(), [join(root, "test/runners/nightly/main.ts"), ...args], { env: compiledOnce(), cwd: root });
   },
   release: (args) => {
     if (!asksForHelp(args) && !args.includes("--dry-run")) ensureReleasePrograms();
-    handOver(nodeBinary(), [join(root, "test/nightly/release/main.ts"), ...args], { env: compiledOnce(), cwd: root });
+    handOver(nodeBinary(), [join(root, "test/runners/nightly/release/main.ts"), ...args], {
+      env: compiledOnce(),
+      cwd: root,
+    });
   },
   check: (flags) => {
     const unknown = flags.find((flag) => flag !== "--no-tidy");
@@ -63,26 +66,29 @@ const commands = {
     if (!ensureTool("protoc", "protobuf-compiler")) fail("protoc is missing: install it and run again");
     handOver(nodeBinary(), [join(root, "libs/platform/wire/gen/main.ts")], { env: environment(), cwd: root });
   },
-  docs: () => handOver(nodeBinary(), [join(root, "test/docs/main.ts")], { env: environment(), cwd: root }),
+  docs: () => handOver(nodeBinary(), [join(root, "test/static/docs/main.ts")], { env: environment(), cwd: root }),
   e2e: (args) =>
     handOver("vitest", ["run", "--config", "test/e2e/vitest.config.ts", ...args], { env: compiledOnce(), cwd: root }),
   conformance: (args) => {
     if (!process.env.KUBECONFIG && !args.includes("--list")) ensureClusterPrograms([]);
     if (!ensureTool("kubectl", "kubernetes-client"))
       say("kubectl is missing: tests that run commands in pods will fail");
-    handOver(nodeBinary(), [join(root, "test/conformance/main.ts"), ...args], { env: environment(), cwd: root });
+    handOver(nodeBinary(), [join(root, "test/interop/conformance/main.ts"), ...args], {
+      env: environment(),
+      cwd: root,
+    });
   },
   machines: (args) => {
     if (args[0] === "up") ensureClusterPrograms([]);
-    handOver(nodeBinary(), [join(root, "test/machines/main.ts"), ...args], { env: environment(), cwd: root });
+    handOver(nodeBinary(), [join(root, "test/fixtures/machines/main.ts"), ...args], { env: environment(), cwd: root });
   },
   vm: (args) => {
     if (!asksForHelp(args)) ensureVmPrograms();
-    handOver(nodeBinary(), [join(root, "test/vm/main.ts"), ...args], { env: environment(), cwd: root });
+    handOver(nodeBinary(), [join(root, "test/interop/vm/main.ts"), ...args], { env: environment(), cwd: root });
   },
   platforms: (args) => {
     if (!install(["mmdebstrap", "iproute2", "qemu-user", "libstdc++6-arm64-cross"])) fail("this needs root on Debian");
-    handOver(nodeBinary(), [join(root, "test/platforms/main.ts"), ...args], { env: environment() });
+    handOver(nodeBinary(), [join(root, "test/interop/platforms/main.ts"), ...args], { env: environment() });
   },
   "plan-parity": (args) => {
     ensureFromCondaForge("kube-apiserver");
@@ -90,12 +96,15 @@ const commands = {
   },
   recording: (args) => {
     for (const program of ["kube-apiserver", "kubelet"]) ensureFromCondaForge(program);
-    handOver(nodeBinary(), [join(root, "test/history/recording/main.ts"), ...args], { env: environment(), cwd: root });
+    handOver(nodeBinary(), [join(root, "test/judges/history/recording/main.ts"), ...args], {
+      env: environment(),
+      cwd: root,
+    });
   },
   operators: (args) => {
     if (!process.env.KUBECONFIG) ensureClusterPrograms(["--runtime=hollow"]);
     if (!ensureTool("kubectl", "kubernetes-client")) fail("kubectl is missing, and nothing can be proved without it");
-    handOver(nodeBinary(), [join(root, "test/operators/main.ts"), ...args], { env: environment(), cwd: root });
+    handOver(nodeBinary(), [join(root, "test/interop/operators/main.ts"), ...args], { env: environment(), cwd: root });
   },
   chaos: (args) => {
     const tools = [
@@ -132,7 +141,7 @@ const commands = {
   compat: (args) =>
     handOver(nodeBinary(), [join(root, "test/compat/main.ts"), ...args], { env: environment(), cwd: root }),
   abuse: (args) =>
-    handOver(nodeBinary(), [join(root, "test/abuse/main.ts"), ...args], { env: environment(), cwd: root }),
+    handOver(nodeBinary(), [join(root, "test/judges/abuse/main.ts"), ...args], { env: environment(), cwd: root }),
   soak: (args) => handOver(nodeBinary(), [join(root, "test/soak/main.ts"), ...args], { env: environment(), cwd: root }),
   bench: (args) =>
     handOver(nodeBinary(), [join(root, "test/bench/main.ts"), ...args], { env: environment(), cwd: root }),

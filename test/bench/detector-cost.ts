@@ -3,7 +3,7 @@
 // Nodes, so that each sends as many probes as it would in any larger cluster.
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Lab, outputOf } from "../machines/lab.ts";
+import { Lab, outputOf } from "../fixtures/machines/lab.ts";
 
 const machines = ["cp-1", "worker-1", "worker-2"];
 const nodesCount = 17;

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { type FlagSpec, parseFlags } from "@keelson/process";
 import { findProgram } from "@keelson/supervisor";
 import { keelson, temporaryDirectory } from "../e2e/local-cluster.ts";
-import { type EnvironmentOptions, startEnvironment } from "../envtest/environment.ts";
+import { type EnvironmentOptions, startEnvironment } from "../interop/envtest/environment.ts";
 import { memoryOf, usageOf } from "./footprint/process-usage.ts";
 import { median } from "./median.ts";
 import { measureReset, type ResetCosts } from "./test-cluster-reset.ts";

@@ -18,7 +18,7 @@ import { eventually } from "../e2e/local-cluster.ts";
 import { endProcess } from "../harness/end-process.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { type ImportLab, keyValuesAt, startImportLab } from "../harness/store-import.ts";
-import { bundledEnvironment } from "../suite/bundled-programs.ts";
+import { bundledEnvironment } from "../runners/suite/bundled-programs.ts";
 
 const { KV, Lease } = etcdserverpb;
 

@@ -7,7 +7,7 @@ import { fetchSource } from "@keelson/backup";
 import { expect, onTestFinished, test } from "vitest";
 import { withScratchMember } from "../../services/cli/src/scratch-member.ts";
 import { sourceRequestOf } from "../../services/cli/src/with-backup.ts";
-import { keysOf } from "../backup/judge/store.ts";
+import { keysOf } from "../judges/backup/judge/store.ts";
 
 const noS3 = { "s3-endpoint": undefined, "s3-region": undefined, "s3-ca-file": undefined };
 

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { eventually, runCommand, smallControlPlane, temporaryDirectory } from "../e2e/local-cluster.ts";
-import { MachineLab, placeFlags } from "../machines/machine-lab.ts";
+import { MachineLab, placeFlags } from "../fixtures/machines/machine-lab.ts";
 import { meaningOf } from "./meaning.ts";
 import { linesOf, recordedSurfaces, releaseNetwork } from "./records.ts";
 import { isPromised, surfaceOf } from "./surface.ts";

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { type ClusterReport, ownModulesFlag } from "@keelson/supervisor";
-import { shellBlocks } from "../docs/commands.ts";
+import { shellBlocks } from "../static/docs/commands.ts";
 import { cleanUpAfterExit } from "../harness/cleanup-guard.ts";
 import {
   cliMain,

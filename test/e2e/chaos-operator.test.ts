@@ -8,7 +8,7 @@ import { afterAll, expect, test } from "vitest";
 import { freePorts } from "../harness/free-ports.ts";
 import { cliMain, eventually, keelson, runCommand, spawnKeelson, temporaryDirectory } from "./local-cluster.ts";
 
-const source = join(import.meta.dirname, "../operators/pairs");
+const source = join(import.meta.dirname, "../interop/operators/pairs");
 const scratch = temporaryDirectory("chaos-operator");
 const [port] = await freePorts(1);
 const command = [

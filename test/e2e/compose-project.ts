@@ -9,7 +9,7 @@ import { must } from "@keelson/base";
 import { findNatsServer } from "@keelson/components";
 import { compileCache, ownModulesFlag } from "@keelson/supervisor";
 import { parse } from "yaml";
-import { repository } from "../docs/documents.ts";
+import { repository } from "../static/docs/documents.ts";
 import { endProcess } from "../harness/end-process.ts";
 import { eventually, type Ran, runCommand, temporaryDirectory } from "./local-cluster.ts";
 

@@ -4,8 +4,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { findNatsServer } from "@keelson/components";
 import { expect, onTestFinished, test } from "vitest";
-import { commandsOf, shellBlocks } from "../docs/commands.ts";
-import { repository } from "../docs/documents.ts";
+import { commandsOf, shellBlocks } from "../static/docs/commands.ts";
+import { repository } from "../static/docs/documents.ts";
 import { ComposeProject } from "./compose-project.ts";
 import { onPath } from "./local-cluster.ts";
 

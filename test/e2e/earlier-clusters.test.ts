@@ -3,7 +3,7 @@
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { MachineLab } from "../machines/machine-lab.ts";
+import { MachineLab } from "../fixtures/machines/machine-lab.ts";
 import { keelson, onPath, startLocalCluster, temporaryDirectory } from "./local-cluster.ts";
 import { expectShop, unpack } from "./recorded-clusters.ts";
 

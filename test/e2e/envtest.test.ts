@@ -1,11 +1,11 @@
 // Proves that the folder of `keelson envtest` starts as envtest starts it, with controllers on request, and stops cleanly.
-// test/envtest/main.ts runs envtest itself.
+// test/interop/envtest/main.ts runs envtest itself.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Pod, resources } from "@keelson/api";
 import { ownModulesFlag } from "@keelson/supervisor";
 import { afterAll, expect, test } from "vitest";
-import { startEnvironment } from "../envtest/environment.ts";
+import { startEnvironment } from "../interop/envtest/environment.ts";
 import { cliMain, eventually, keelson, runCommand, temporaryDirectory } from "./local-cluster.ts";
 
 const scratch = temporaryDirectory("envtest");

@@ -7,10 +7,10 @@ import { afterAll, beforeAll, describe, test } from "vitest";
 import { runFeedScenarioAt } from "../../chaos/feed-run.ts";
 import { timesOf } from "../../chaos/result.ts";
 import { feedScenarioOf } from "../../chaos/scenarios/feed.ts";
-import { repository } from "../docs/documents.ts";
-import { manualMirrors } from "../feed/manual-mirrors.ts";
-import { expectRestartedReplicaToCatchUp } from "../feed/restarted-replica.ts";
-import { succeed, UserProject } from "../feed/user-project.ts";
+import { repository } from "../static/docs/documents.ts";
+import { manualMirrors } from "../fixtures/feed/manual-mirrors.ts";
+import { expectRestartedReplicaToCatchUp } from "../fixtures/feed/restarted-replica.ts";
+import { succeed, UserProject } from "../fixtures/feed/user-project.ts";
 import { cleanUpAfterExit } from "../harness/cleanup-guard.ts";
 import { onPath, temporaryDirectory } from "./local-cluster.ts";
 

@@ -5,8 +5,8 @@ import { cpSync, existsSync, readFileSync, rmSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { productVersion } from "@keelson/base";
 import { expect, onTestFinished, test } from "vitest";
-import { repository } from "../docs/documents.ts";
-import { plainEnvironment } from "../suite/bundled-programs.ts";
+import { repository } from "../static/docs/documents.ts";
+import { plainEnvironment } from "../runners/suite/bundled-programs.ts";
 import { runCommand, temporaryDirectory } from "./local-cluster.ts";
 
 const systemPath = (process.env["PATH"] ?? "").split(delimiter).filter((folder) => !folder.includes("node_modules"));

@@ -9,7 +9,7 @@ import {
   removeForwarding,
 } from "@keelson/components";
 import { podTable, replaceTable, rulesOfPolicy } from "@keelson/netrules";
-import { obstacle, Place } from "../packets/place.ts";
+import { obstacle, Place } from "../fixtures/packets/place.ts";
 import { eventually } from "./local-cluster.ts";
 
 const reason = obstacle(["ip", "nft", "nsenter", "iptables-nft", "iptables-legacy"]);

@@ -1,6 +1,6 @@
 // Proves that a running control plane follows its machine to another address, with its store member and its pods.
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { Lab, outputOf } from "../machines/lab.ts";
+import { Lab, outputOf } from "../fixtures/machines/lab.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
 const patience = { timeout: 150_000, interval: 2_000 };

@@ -3,9 +3,16 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { shellBlocks } from "../docs/commands.ts";
-import { auditFile, auditPolicy, encryptionConfig, encryptionFile, readOn, writeOn } from "../machines/flag-files.ts";
-import { adminKubeconfig, Lab, outputOf } from "../machines/lab.ts";
+import { shellBlocks } from "../static/docs/commands.ts";
+import {
+  auditFile,
+  auditPolicy,
+  encryptionConfig,
+  encryptionFile,
+  readOn,
+  writeOn,
+} from "../fixtures/machines/flag-files.ts";
+import { adminKubeconfig, Lab, outputOf } from "../fixtures/machines/lab.ts";
 import { cliMain, eventually, onPath } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 

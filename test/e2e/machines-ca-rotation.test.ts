@@ -9,8 +9,8 @@ import { certificatesIn, componentUsers, isSignedBy, issueCertificate, renderKub
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { readCa, sharedFiles } from "../../libs/installer/machine/src/pki/shared-keys.ts";
 import { readKubeletPair } from "../../libs/installer/machine/src/pki/worker-certificates.ts";
-import { type LabMachine, MachineLab } from "../machines/machine-lab.ts";
-import { SteadyWriter } from "../machines/steady-writer.ts";
+import { type LabMachine, MachineLab } from "../fixtures/machines/machine-lab.ts";
+import { SteadyWriter } from "../fixtures/machines/steady-writer.ts";
 import { eventually, keelson, type Ran, runCommand } from "./local-cluster.ts";
 
 const read = (path: string): string => readFileSync(path, "utf8");

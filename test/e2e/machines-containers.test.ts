@@ -3,9 +3,9 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { awaitAnswers, deployApplication, podsOf, trafficSince } from "../machines/application.ts";
-import { Lab } from "../machines/lab.ts";
-import { labId } from "../machines/real-machines.ts";
+import { awaitAnswers, deployApplication, podsOf, trafficSince } from "../fixtures/machines/application.ts";
+import { Lab } from "../fixtures/machines/lab.ts";
+import { labId } from "../fixtures/machines/real-machines.ts";
 import { eventually, runCommand } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 

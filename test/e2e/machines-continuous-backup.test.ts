@@ -3,12 +3,12 @@
 import { join } from "node:path";
 import type { ClusterReport } from "@keelson/supervisor";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { hasSeaweedFs } from "../backup/seaweedfs.ts";
-import { adminKubeconfig, Lab, outputOf } from "../machines/lab.ts";
+import { hasSeaweedFs } from "../judges/backup/seaweedfs.ts";
+import { adminKubeconfig, Lab, outputOf } from "../fixtures/machines/lab.ts";
 import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
-const bucketProgram = join(import.meta.dirname, "../backup/main.ts");
+const bucketProgram = join(import.meta.dirname, "../judges/backup/main.ts");
 const asAdmin = `--kubeconfig=${adminKubeconfig}`;
 const controlPlanes = ["cp-1", "cp-2", "cp-3"];
 

@@ -3,13 +3,13 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { hasSeaweedFs } from "../backup/seaweedfs.ts";
-import { awaitAnswers, deployApplication, podsOf } from "../machines/application.ts";
-import { adminKubeconfig, Lab, outputOf } from "../machines/lab.ts";
+import { hasSeaweedFs } from "../judges/backup/seaweedfs.ts";
+import { awaitAnswers, deployApplication, podsOf } from "../fixtures/machines/application.ts";
+import { adminKubeconfig, Lab, outputOf } from "../fixtures/machines/lab.ts";
 import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
-const bucketProgram = join(import.meta.dirname, "../backup/main.ts");
+const bucketProgram = join(import.meta.dirname, "../judges/backup/main.ts");
 
 /** Would reject every write of a restore, since nothing answers for it. */
 const deadWebhook = {

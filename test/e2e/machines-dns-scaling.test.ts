@@ -1,7 +1,7 @@
 // Proves that a worker runs DNS when the cluster needs more servers, and leaves the Service when it is lost.
 import { Resolver } from "node:dns/promises";
 import { afterAll, expect, test } from "vitest";
-import { MachineLab } from "../machines/machine-lab.ts";
+import { MachineLab } from "../fixtures/machines/machine-lab.ts";
 import { eventually, keelson } from "./local-cluster.ts";
 
 const lab = new MachineLab("127.9.57");

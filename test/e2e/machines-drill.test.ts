@@ -1,8 +1,8 @@
 // Proves that the manual's drill passes on three machines, is refused while a member or a machine is down, and fails on a cluster
 // with a planted fault that nothing shows until a leader dies.
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { commandsOf, shellBlocks } from "../docs/commands.ts";
-import { Lab, outputOf } from "../machines/lab.ts";
+import { commandsOf, shellBlocks } from "../static/docs/commands.ts";
+import { Lab, outputOf } from "../fixtures/machines/lab.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
 const machines = ["cp-1", "cp-2", "cp-3"];

@@ -2,7 +2,7 @@
 // the ingress and NetworkPolicy work over both families, with direct routes and through the overlay.
 import { joinHostPort, type Pod, type Service } from "@keelson/api";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { adminKubeconfig, Lab, outputOf } from "../machines/lab.ts";
+import { adminKubeconfig, Lab, outputOf } from "../fixtures/machines/lab.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
 const ranges = {

@@ -4,9 +4,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterReport } from "@keelson/supervisor";
 import { onTestFinished, test } from "vitest";
-import { expectMirrorsThroughFaults, type Site } from "../feed/mirror-run.ts";
-import { UserProject } from "../feed/user-project.ts";
-import { adminKubeconfig, Lab, outputOf } from "../machines/lab.ts";
+import { expectMirrorsThroughFaults, type Site } from "../fixtures/feed/mirror-run.ts";
+import { UserProject } from "../fixtures/feed/user-project.ts";
+import { adminKubeconfig, Lab, outputOf } from "../fixtures/machines/lab.ts";
 import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 

@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { whyNoContainers } from "@keelson/components";
 import { webPort } from "@keelson/images";
-import { repository } from "../docs/documents.ts";
-import { labId, RealMachines } from "../machines/real-machines.ts";
+import { repository } from "../static/docs/documents.ts";
+import { labId, RealMachines } from "../fixtures/machines/real-machines.ts";
 import { cliMain, eventually, onPath, runCommand, temporaryDirectory } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
-const program = join(import.meta.dirname, "../machines/main.ts");
+const program = join(import.meta.dirname, "../fixtures/machines/main.ts");
 const hasTools = ["kubectl", "curl", "iptables-nft"].every(onPath);
 const missing = whyNoMachine() ?? whyNoContainers() ?? (hasTools ? undefined : "needs kubectl, curl and iptables");
 const limitMs = 60_000;

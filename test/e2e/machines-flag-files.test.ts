@@ -5,8 +5,15 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Problem } from "@keelson/machine";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { auditFile, auditPolicy, encryptionConfig, encryptionFile, readOn, writeOn } from "../machines/flag-files.ts";
-import { Lab, outputOf } from "../machines/lab.ts";
+import {
+  auditFile,
+  auditPolicy,
+  encryptionConfig,
+  encryptionFile,
+  readOn,
+  writeOn,
+} from "../fixtures/machines/flag-files.ts";
+import { Lab, outputOf } from "../fixtures/machines/lab.ts";
 import { cliMain, eventually, onPath } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 

@@ -5,11 +5,11 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
 import type { MachineSettings } from "@keelson/machine";
-import { labId, RealMachines } from "../machines/real-machines.ts";
+import { labId, RealMachines } from "../fixtures/machines/real-machines.ts";
 import { cliMain, eventually, onPath, type Ran, runCommand, temporaryDirectory } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
-const program = join(import.meta.dirname, "../machines/main.ts");
+const program = join(import.meta.dirname, "../fixtures/machines/main.ts");
 const missing = whyNoMachine() ?? (onPath("curl") && onPath("busybox") ? undefined : "needs curl and busybox");
 const names = ["cp-1", "cp-2", "cp-3"];
 const floatingIp = "172.30.0.200";

@@ -1,7 +1,7 @@
 // Proves on a cluster made by `keelson init`, with real containers, that a kubeconfig on a worker is enough to find a
 // mistake and to undo it, and that the application answers afterwards.
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { adminKubeconfig, Lab, outputOf } from "../machines/lab.ts";
+import { adminKubeconfig, Lab, outputOf } from "../fixtures/machines/lab.ts";
 import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 

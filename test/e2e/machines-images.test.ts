@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findProgram } from "@keelson/supervisor";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { Lab, outputOf } from "../machines/lab.ts";
+import { Lab, outputOf } from "../fixtures/machines/lab.ts";
 import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 

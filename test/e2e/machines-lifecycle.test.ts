@@ -5,7 +5,7 @@ import { existsSync, readFileSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { loadSettings, machineFiles } from "@keelson/machine";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type JoinLines, type LabMachine, MachineLab, placeFlags } from "../machines/machine-lab.ts";
+import { type JoinLines, type LabMachine, MachineLab, placeFlags } from "../fixtures/machines/machine-lab.ts";
 import { cliMain, eventually, keelson, type Ran, runCommand } from "./local-cluster.ts";
 
 describe("lifecycle commands", { timeout: 400_000 }, () => {

@@ -3,8 +3,8 @@
 // the client had no response. Also proves that `reconfigure --disable` removes a part.
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { Lab, outputOf } from "../machines/lab.ts";
-import { labId } from "../machines/real-machines.ts";
+import { Lab, outputOf } from "../fixtures/machines/lab.ts";
+import { labId } from "../fixtures/machines/real-machines.ts";
 import { eventually, runCommand } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 

@@ -4,12 +4,12 @@ import { spawn, spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { shellBlocks } from "../docs/commands.ts";
-import type { Written } from "../machines/steady-writer.ts";
+import { shellBlocks } from "../static/docs/commands.ts";
+import type { Written } from "../fixtures/machines/steady-writer.ts";
 import { cliMain, onPath, runCommand, temporaryDirectory } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
-const program = join(import.meta.dirname, "../machines/main.ts");
+const program = join(import.meta.dirname, "../fixtures/machines/main.ts");
 const writer = join(import.meta.dirname, "steady-writer-program.ts");
 const pageOrder = [
   "docs/cluster/machines.md",

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type LabMachine, MachineLab } from "../machines/machine-lab.ts";
+import { type LabMachine, MachineLab } from "../fixtures/machines/machine-lab.ts";
 import { keelson, type Ran } from "./local-cluster.ts";
 
 const lab = new MachineLab("127.21.44");

@@ -4,7 +4,7 @@ import { rmSync } from "node:fs";
 import { basename } from "node:path";
 import { describe, expect, test } from "vitest";
 import { recordedData, releaseNetwork } from "../compat/records.ts";
-import { MachineLab } from "../machines/machine-lab.ts";
+import { MachineLab } from "../fixtures/machines/machine-lab.ts";
 import { keelson, onPath, startLocalCluster, temporaryDirectory } from "./local-cluster.ts";
 import { expectShop, unpack } from "./recorded-clusters.ts";
 

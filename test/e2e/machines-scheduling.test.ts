@@ -3,7 +3,7 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { MachineLab } from "../machines/machine-lab.ts";
+import { MachineLab } from "../fixtures/machines/machine-lab.ts";
 import { eventually, onPath, temporaryDirectory } from "./local-cluster.ts";
 
 const configuration = `apiVersion: kubescheduler.config.k8s.io/v1

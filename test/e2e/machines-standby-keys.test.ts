@@ -1,8 +1,8 @@
 // Proves that a standby in another subnet gets the encryption keys that it missed while it was off, and that it says so and
 // does not take over while it lacks one.
 import { expect, onTestFinished, test } from "vitest";
-import { Lab, outputOf } from "../machines/lab.ts";
-import { secondSite } from "../machines/real-machines.ts";
+import { Lab, outputOf } from "../fixtures/machines/lab.ts";
+import { secondSite } from "../fixtures/machines/real-machines.ts";
 import { eventually, type Ran } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 

@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { outputOf } from "../machines/lab.ts";
-import { type LabMachine, MachineLab } from "../machines/machine-lab.ts";
+import { outputOf } from "../fixtures/machines/lab.ts";
+import { type LabMachine, MachineLab } from "../fixtures/machines/machine-lab.ts";
 import { keelson, onPath } from "./local-cluster.ts";
 
 async function type(...words: readonly string[]): Promise<string> {

@@ -1,8 +1,8 @@
 // Proves that a worker whose cable was out during a takeover in another subnet reports that, and then finds the new control
 // plane by asking the standby.
 import { expect, onTestFinished, test } from "vitest";
-import { Lab, outputOf } from "../machines/lab.ts";
-import { secondSite } from "../machines/real-machines.ts";
+import { Lab, outputOf } from "../fixtures/machines/lab.ts";
+import { secondSite } from "../fixtures/machines/real-machines.ts";
 import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 

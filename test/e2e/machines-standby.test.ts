@@ -3,9 +3,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { podsOf } from "../machines/application.ts";
-import { followPage } from "../machines/follow-page.ts";
-import { adminKubeconfig, Lab, outputOf } from "../machines/lab.ts";
+import { podsOf } from "../fixtures/machines/application.ts";
+import { followPage } from "../fixtures/machines/follow-page.ts";
+import { adminKubeconfig, Lab, outputOf } from "../fixtures/machines/lab.ts";
 import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 

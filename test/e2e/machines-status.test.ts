@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, expect, test } from "vitest";
 import type { ClusterStatus } from "@keelson/machine";
-import { MachineLab } from "../machines/machine-lab.ts";
+import { MachineLab } from "../fixtures/machines/machine-lab.ts";
 import { eventually, keelson, onPath } from "./local-cluster.ts";
 
 const lab = new MachineLab("127.9.7");

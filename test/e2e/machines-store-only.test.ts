@@ -10,8 +10,8 @@ import { type ClusterStatus, machineFiles } from "@keelson/machine";
 import { certificatesIn, isSignedBy } from "@keelson/pki";
 import { askControl, type ClusterReport, layoutOf, ownModulesFlag, type ProcessReport } from "@keelson/supervisor";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type LabMachine, MachineLab, placeFlags, processesOn } from "../machines/machine-lab.ts";
-import { SteadyWriter } from "../machines/steady-writer.ts";
+import { type LabMachine, MachineLab, placeFlags, processesOn } from "../fixtures/machines/machine-lab.ts";
+import { SteadyWriter } from "../fixtures/machines/steady-writer.ts";
 import { cliMain, eventually, keelson, type Ran, runCommand } from "./local-cluster.ts";
 
 const memberKills = 100;

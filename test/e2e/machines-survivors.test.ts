@@ -1,8 +1,8 @@
 // Proves that the advice of a rejected takeover, followed word for word, keeps a write that only a surviving machine has.
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { outputOf } from "../machines/lab.ts";
-import { MachineLab } from "../machines/machine-lab.ts";
+import { outputOf } from "../fixtures/machines/lab.ts";
+import { MachineLab } from "../fixtures/machines/machine-lab.ts";
 import { eventually, keelson, onPath } from "./local-cluster.ts";
 
 test.skipIf(!onPath("kubectl"))("a takeover is led to the newest data", { timeout: 900_000 }, async () => {

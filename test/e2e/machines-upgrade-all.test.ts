@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { productVersion } from "@keelson/base";
 import type { ClusterStatus } from "@keelson/machine";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { awaitAnswers, deployApplication, podsOf, trafficSince } from "../machines/application.ts";
-import { Lab, outputOf } from "../machines/lab.ts";
-import { LaterReleases } from "../machines/later-releases.ts";
-import type { Written } from "../machines/steady-writer.ts";
-import { plainEnvironment } from "../suite/bundled-programs.ts";
-import { buildPackage } from "../vm/packages.ts";
+import { awaitAnswers, deployApplication, podsOf, trafficSince } from "../fixtures/machines/application.ts";
+import { Lab, outputOf } from "../fixtures/machines/lab.ts";
+import { LaterReleases } from "../fixtures/machines/later-releases.ts";
+import type { Written } from "../fixtures/machines/steady-writer.ts";
+import { plainEnvironment } from "../runners/suite/bundled-programs.ts";
+import { buildPackage } from "../interop/vm/packages.ts";
 import { eventually, type Ran } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 

@@ -7,10 +7,10 @@ import type { ClusterStatus } from "@keelson/machine";
 import type { LedgerVerdict } from "@keelson/operator-chaos/internal";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { checkOutRelease } from "../harness/earlier-release.ts";
-import { adminKubeconfig, Lab, outputOf } from "../machines/lab.ts";
-import { LaterReleases } from "../machines/later-releases.ts";
-import { plainEnvironment } from "../suite/bundled-programs.ts";
-import { buildPackage } from "../vm/packages.ts";
+import { adminKubeconfig, Lab, outputOf } from "../fixtures/machines/lab.ts";
+import { LaterReleases } from "../fixtures/machines/later-releases.ts";
+import { plainEnvironment } from "../runners/suite/bundled-programs.ts";
+import { buildPackage } from "../interop/vm/packages.ts";
 import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 

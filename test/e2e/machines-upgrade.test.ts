@@ -3,10 +3,10 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { checkOutRelease } from "../harness/earlier-release.ts";
-import { awaitAnswers, deployApplication, podsOf, trafficSince } from "../machines/application.ts";
-import { Lab, outputOf } from "../machines/lab.ts";
-import type { Written } from "../machines/steady-writer.ts";
-import { plainEnvironment } from "../suite/bundled-programs.ts";
+import { awaitAnswers, deployApplication, podsOf, trafficSince } from "../fixtures/machines/application.ts";
+import { Lab, outputOf } from "../fixtures/machines/lab.ts";
+import type { Written } from "../fixtures/machines/steady-writer.ts";
+import { plainEnvironment } from "../runners/suite/bundled-programs.ts";
 import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 

@@ -3,7 +3,7 @@
 import { X509Certificate } from "node:crypto";
 import { issueCertificate } from "@keelson/pki";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { adminKubeconfig, Lab, outputOf } from "../machines/lab.ts";
+import { adminKubeconfig, Lab, outputOf } from "../fixtures/machines/lab.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
 const worker = "worker-1";

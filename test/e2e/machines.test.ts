@@ -3,8 +3,8 @@
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { ensureShared, machineFiles } from "@keelson/machine";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type JoinLines, type LabMachine, MachineLab } from "../machines/machine-lab.ts";
-import { SteadyWriter } from "../machines/steady-writer.ts";
+import { type JoinLines, type LabMachine, MachineLab } from "../fixtures/machines/machine-lab.ts";
+import { SteadyWriter } from "../fixtures/machines/steady-writer.ts";
 import { eventually, keelson } from "./local-cluster.ts";
 import { shownSerial } from "./tls-view.ts";
 

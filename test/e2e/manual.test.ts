@@ -2,8 +2,8 @@
 import { chmodSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { shellBlocks } from "../docs/commands.ts";
-import { repository } from "../docs/documents.ts";
+import { shellBlocks } from "../static/docs/commands.ts";
+import { repository } from "../static/docs/documents.ts";
 import { cliMain, onPath, processesOf, runCommand, temporaryDirectory } from "./local-cluster.ts";
 
 /** Where a command of the manual starts a cluster, a small one will do. */

@@ -8,7 +8,7 @@ import { Client, type ClientOptions } from "@modelcontextprotocol/client";
 import { StdioClientTransport } from "@modelcontextprotocol/client/stdio";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { ownModulesFlag } from "@keelson/supervisor";
-import { findMarker } from "../secrets/find-marker.ts";
+import { findMarker } from "../judges/secrets/find-marker.ts";
 import {
   cliMain,
   eventually,

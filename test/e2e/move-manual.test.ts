@@ -5,12 +5,12 @@ import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { encodeProtobufObject } from "@keelson/api";
 import { expect, test } from "vitest";
-import { shellBlocks } from "../docs/commands.ts";
-import { repository } from "../docs/documents.ts";
+import { shellBlocks } from "../static/docs/commands.ts";
+import { repository } from "../static/docs/documents.ts";
 import { cliMain, onPath, runCommand, temporaryDirectory } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
-const lab = join(import.meta.dirname, "../machines/main.ts");
+const lab = join(import.meta.dirname, "../fixtures/machines/main.ts");
 const tools = ["etcd", "etcdctl", "kubectl"].filter((tool) => !onPath(tool));
 const missing = whyNoMachine() ?? (tools.length === 0 ? undefined : `needs ${tools.join(", ")}`);
 

@@ -14,9 +14,9 @@ import {
 import { basename, dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { productVersion } from "@keelson/base";
-import { repository } from "../docs/documents.ts";
+import { repository } from "../static/docs/documents.ts";
 import { freePorts } from "../harness/free-ports.ts";
-import { plainEnvironment } from "../suite/bundled-programs.ts";
+import { plainEnvironment } from "../runners/suite/bundled-programs.ts";
 import { loadLateModules } from "./late-modules.ts";
 import { eventually, onPath, runCommand, temporaryDirectory } from "./local-cluster.ts";
 

@@ -17,8 +17,8 @@ import { createPodNetworkService } from "@keelson/service-pod-network";
 import { createMemoryApi } from "@keelson/control/memory-api";
 import { silentTelemetry } from "@keelson/sim";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { addPod, cniFolder, type PortMapping } from "../packets/cni.ts";
-import { obstacle, Place } from "../packets/place.ts";
+import { addPod, cniFolder, type PortMapping } from "../fixtures/packets/cni.ts";
+import { obstacle, Place } from "../fixtures/packets/place.ts";
 
 const reason = obstacle(["ip", "nft", "conntrack", "nsenter", "sysctl", `${cniFolder}/ptp`, `${cniFolder}/portmap`]);
 const clock = createNodeClock();

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fetchBackup } from "@keelson/backup";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { MachineLab } from "../machines/machine-lab.ts";
+import { MachineLab } from "../fixtures/machines/machine-lab.ts";
 import { keelson, type Ran, temporaryDirectory } from "./local-cluster.ts";
 
 const lab = new MachineLab("127.9.41");

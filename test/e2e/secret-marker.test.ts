@@ -9,8 +9,8 @@ import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { commands } from "../../services/cli/src/catalogue.ts";
 import type { Command } from "../../services/cli/src/command.ts";
-import { findMarker } from "../secrets/find-marker.ts";
-import { invoke, variantsOf } from "../secrets/invocations.ts";
+import { findMarker } from "../judges/secrets/find-marker.ts";
+import { invoke, variantsOf } from "../judges/secrets/invocations.ts";
 import { chromiumPath, launchBrowser } from "./browser.ts";
 import {
   eventually,

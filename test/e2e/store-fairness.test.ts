@@ -10,10 +10,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { utf8 } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { StoreCluster } from "../abuse/cluster.ts";
+import { StoreCluster } from "../judges/abuse/cluster.ts";
 
 const { KV, Lease } = etcdserverpb;
-const heavyClient = join(import.meta.dirname, "..", "abuse", "heavy-client", "main.ts");
+const heavyClient = join(import.meta.dirname, "../judges/abuse/heavy-client/main.ts");
 const directory = mkdtempSync(join(tmpdir(), "keelson-fairness-"));
 const keys = 1_000;
 const valueBytes = 10 * 1024;

@@ -5,7 +5,7 @@ import { utf8 } from "@keelson/base";
 import { api, connect, type StoreClient } from "@keelson/client";
 import { connect as connectToNats, type JetStreamManager } from "nats";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { keelsonCommand, natsCommand, Program } from "../feed/program.ts";
+import { keelsonCommand, natsCommand, Program } from "../fixtures/feed/program.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { eventually, keelson, onPath } from "./local-cluster.ts";
 import { StoreProcesses } from "./store-processes.ts";

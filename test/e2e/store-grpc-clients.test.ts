@@ -6,7 +6,7 @@ import { rpcStatus } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { reflectionpb } from "@keelson/wire/internal";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { repository } from "../docs/documents.ts";
+import { repository } from "../static/docs/documents.ts";
 import { onPath, runCommand } from "./local-cluster.ts";
 import { StoreProcesses } from "./store-processes.ts";
 

@@ -10,8 +10,8 @@ import { utf8, type Init } from "@keelson/base";
 import type { RpcMethod } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
-import { StoreCluster } from "../abuse/cluster.ts";
-import { grpcMessage } from "../abuse/wire.ts";
+import { StoreCluster } from "../judges/abuse/cluster.ts";
+import { grpcMessage } from "../judges/abuse/wire.ts";
 
 const { KV, Maintenance, Watch } = etcdserverpb;
 const totalMb = Number(process.env["KEELSON_STREAM_MB"] ?? 96);

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { closeSync, existsSync, fstatSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { repository } from "../docs/documents.ts";
+import { repository } from "../static/docs/documents.ts";
 import { cliMain, eventually, onPath, processesOf, runCommand, temporaryDirectory } from "./local-cluster.ts";
 
 test.skipIf(!onPath("systemd-analyze"))("the unit file of the manual is one (skipped without systemd)", async () => {

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { findNatsServer } from "@keelson/components";
 import { expect, test } from "vitest";
-import { blocksOf } from "../docs/commands.ts";
+import { blocksOf } from "../static/docs/commands.ts";
 import { cliMain, eventually, onPath, runCommand, startLocalCluster } from "./local-cluster.ts";
 
 type ExportedSpan = {

@@ -1,5 +1,5 @@
 // Proves undo as users run it, on a cluster of real processes: with the real Helm, with a provisioner on upstream's library
-// (test/provisioner), and with the consent that a plan needs before it destroys data, on the command line and in the dashboard.
+// (test/fixtures/provisioner), and with the consent that a plan needs before it destroys data, on the command line and in the dashboard.
 import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -185,7 +185,7 @@ describe.skipIf(!onPath("kubectl"))("undo (needs kubectl)", { timeout: 400_000 }
     { timeout: 1_200_000 },
     async () => {
       const program = join(home, "provisioner");
-      const source = join(import.meta.dirname, "../provisioner");
+      const source = join(import.meta.dirname, "../fixtures/provisioner");
       await succeeds(runCommand("go", ["build", "-C", source, "-o", program, "."], { CGO_ENABLED: "0" }));
       const flags = [`--kubeconfig=${cluster.report.kubeconfig}`, `--root=${join(home, "volumes")}`];
       const provisioner = spawn(program, flags, { stdio: "ignore" });

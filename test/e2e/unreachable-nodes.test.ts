@@ -20,9 +20,9 @@ import { createScope, type Service } from "@keelson/process";
 import { createProxyService, NftFilter, parseProxyConfig } from "@keelson/service-kube-proxy";
 import { silentTelemetry } from "@keelson/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Environment, startEnvironment } from "../envtest/environment.ts";
+import { type Environment, startEnvironment } from "../interop/envtest/environment.ts";
 import { freePorts } from "../harness/free-ports.ts";
-import { obstacle, Place } from "../packets/place.ts";
+import { obstacle, Place } from "../fixtures/packets/place.ts";
 import { eventually, temporaryDirectory } from "./local-cluster.ts";
 
 const reason = obstacle(["ip", "nft", "conntrack", "nsenter"]);

@@ -1,4 +1,4 @@
 // Runs before every end-to-end test file: the programs that it starts run from their bundles.
-import { bundledEnvironment } from "../suite/bundled-programs.ts";
+import { bundledEnvironment } from "../runners/suite/bundled-programs.ts";
 
 Object.assign(process.env, await bundledEnvironment());

@@ -1,5 +1,5 @@
 import { configDefaults, defineConfig } from "vitest/config";
-import { batches, groups } from "../suite/tiers.ts";
+import { batches, groups } from "../runners/suite/tiers.ts";
 
 export default defineConfig({
   test: {

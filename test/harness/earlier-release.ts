@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { plainEnvironment } from "../suite/bundled-programs.ts";
+import { plainEnvironment } from "../runners/suite/bundled-programs.ts";
 
 const repository = join(import.meta.dirname, "../..");
 

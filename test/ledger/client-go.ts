@@ -1,4 +1,4 @@
-// Runs client-go with its retries off (test/go-client/go/writes) while store members are killed and paused, every other
+// Runs client-go with its retries off (test/interop/go-client/go/writes) while store members are killed and paused, every other
 // time the leader. A fault begins only when all members serve and every writer has recovered from the one before.
 import { execFileSync, spawn } from "node:child_process";
 import { join } from "node:path";
@@ -28,7 +28,7 @@ const jitterMs = 100;
 /** In the result, the slowest times are those of the whole run. */
 export function runClientGo(run: ClientGoRun): Promise<Totals> {
   const program = join(thisCheckout, ".cache", "client-go-writes");
-  const module = join(thisCheckout, "test/go-client/go");
+  const module = join(thisCheckout, "test/interop/go-client/go");
   execFileSync("go", ["build", "-C", module, "-trimpath", "-o", program, "./writes"], { stdio: "inherit" });
   return ControlPlane.during({ programs: run.programs, apiservers: [1] }, async (plane) => {
     const child = spawn(program, [plane.kubeconfig], { stdio: ["pipe", "pipe", "inherit"] });

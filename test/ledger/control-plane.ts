@@ -14,7 +14,7 @@ import { answering, makeKeys, render, stopMs, usualFlags } from "../bench/apiser
 import { endProcess } from "../harness/end-process.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { loopbackUrls, storeMainIn, StoreMembers, thisCheckout } from "../harness/store-members.ts";
-import { plainEnvironment } from "../suite/bundled-programs.ts";
+import { plainEnvironment } from "../runners/suite/bundled-programs.ts";
 
 /** The words before the flags of each program. */
 export type Programs = {

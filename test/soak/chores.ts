@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { RpcError } from "@keelson/ports";
 import { utf8 } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
-import type { StoreCluster } from "../abuse/cluster.ts";
+import type { StoreCluster } from "../judges/abuse/cluster.ts";
 
 const { Cluster, KV, Maintenance } = etcdserverpb;
 const cli = new URL("../../services/cli/src/main.ts", import.meta.url).pathname;

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { createPrng } from "@keelson/base";
-import { StoreCluster } from "../abuse/cluster.ts";
+import { StoreCluster } from "../judges/abuse/cluster.ts";
 import { Chores } from "./chores.ts";
 import { Load } from "./load.ts";
 import { growthPerMinute, type Sample } from "./trend.ts";

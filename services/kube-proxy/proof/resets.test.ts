@@ -8,7 +8,7 @@ import type { ProbeAnswer } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { silentTelemetry } from "@keelson/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { obstacle, Place } from "../../../test/packets/place.ts";
+import { obstacle, Place } from "../../../test/fixtures/packets/place.ts";
 import { ConnectionResetter } from "../src/reachability/connection-resetter.ts";
 
 const reason = obstacle(["ip", "nft", "conntrack", "nsenter", "sysctl"]);

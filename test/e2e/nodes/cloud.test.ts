@@ -1,5 +1,5 @@
 // Proves that the local cloud provider initializes nodes, serves a LoadBalancer Service and removes a destroyed
-// machine's Node, and that a program built on k8s.io/cloud-provider (test/cloud-provider) can then take its place.
+// machine's Node, and that a program built on k8s.io/cloud-provider (test/fixtures/cloud-provider) can then take its place.
 import { type ChildProcess, spawn } from "node:child_process";
 import { openSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -95,7 +95,7 @@ describe.skipIf(problem !== undefined)(`cloud providers (${problem ?? "skipped w
     { timeout: 1_200_000 },
     async () => {
       const [program, cloud] = [join(dataDir, "fake-cloud"), join(dataDir, "fake-cloud.json")];
-      const source = join(import.meta.dirname, "../../cloud-provider");
+      const source = join(import.meta.dirname, "../../fixtures/cloud-provider");
       const built = await runCommand("go", ["build", "-C", source, "-o", program, "."], { CGO_ENABLED: "0" });
       expect(built.code, built.err).toBe(0);
       const setSecond = (second: object | undefined): void => {

@@ -8,7 +8,7 @@ import { zstdCompressSync } from "node:zlib";
 import { must } from "@keelson/base";
 import { ensureImages, packImage } from "@keelson/images";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { hasRegistry, type Login } from "../../registry/server.ts";
+import { hasRegistry, type Login } from "../../fixtures/registry/server.ts";
 import {
   cliMain,
   eventually,
@@ -31,7 +31,7 @@ describe.skipIf(whyNoMachine() !== undefined || !hasRegistry)("images on a real 
     const [program, ...words] = [
       ...machine.enter,
       process.execPath,
-      join(import.meta.dirname, "../../registry/main.ts"),
+      join(import.meta.dirname, "../../fixtures/registry/main.ts"),
     ];
     const started = spawn(program, [...words, "5000", "team/pause:1"], { stdio: ["ignore", "pipe", "inherit"] });
     registry = started;

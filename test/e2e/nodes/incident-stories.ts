@@ -1,4 +1,4 @@
-// Twenty incidents for real containers that the generator in test/history/incidents does not have. Each has a namespace
+// Twenty incidents for real containers that the generator in test/judges/history/incidents does not have. Each has a namespace
 // of its name. `harm` are the culprit's arguments to kubectl.
 
 export type Story = {

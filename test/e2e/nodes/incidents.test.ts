@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Explanation, Wait } from "@keelson/history";
 import { ownModulesFlag } from "@keelson/supervisor";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { describeWaits, flatten, type Outcome, outcomeOf } from "../../history/incidents/outcome.ts";
+import { describeWaits, flatten, type Outcome, outcomeOf } from "../../judges/history/incidents/outcome.ts";
 import { accessibilityViolations, chromiumPath, launchBrowser, screenshot } from "../browser.ts";
 import {
   cliMain,

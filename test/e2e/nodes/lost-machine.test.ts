@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { resources } from "@keelson/api";
 import type { Report } from "@keelson/reachability";
 import { afterAll, beforeAll, describe, expect, onTestFailed, onTestFinished, test, vi } from "vitest";
-import { obstacle, type Place } from "../../packets/place.ts";
+import { obstacle, type Place } from "../../fixtures/packets/place.ts";
 import { accepted, BareCluster, type BareNode, type Host, type Running, shell } from "./lost-machine/bare-cluster.ts";
 import { startPatroni, startPostgres } from "./lost-machine/databases.ts";
 

@@ -7,11 +7,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Report } from "@keelson/history/examine";
 import { ownModulesFlag } from "@keelson/supervisor";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { isRight, type Outcome, outcomeOfReport, worseOf } from "../../history/incidents/outcome.ts";
-import { common, type Manifest } from "../../history/stories/story.ts";
-import { trafficStories } from "../../history/stories/traffic-stories.ts";
-import { workloadStories } from "../../history/stories/workload-stories.ts";
-import { ensureTestImage } from "../../image/recipe.ts";
+import { isRight, type Outcome, outcomeOfReport, worseOf } from "../../judges/history/incidents/outcome.ts";
+import { common, type Manifest } from "../../judges/history/stories/story.ts";
+import { trafficStories } from "../../judges/history/stories/traffic-stories.ts";
+import { workloadStories } from "../../judges/history/stories/workload-stories.ts";
+import { ensureTestImage } from "../../fixtures/image/recipe.ts";
 import {
   cliMain,
   type LocalCluster,

@@ -8,7 +8,7 @@ import { createExternalGrpcClient } from "@keelson/adapters/grpc-js";
 import { type Container, decodeProtobuf, type Pod, type PodSpec } from "@keelson/api";
 import { podsapi } from "@keelson/wire/plugins";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { hasRegistry, type Login } from "../../registry/server.ts";
+import { hasRegistry, type Login } from "../../fixtures/registry/server.ts";
 import {
   cliMain,
   eventually,
@@ -55,7 +55,7 @@ describe.skipIf(whyNoMachine() !== undefined || !hasRegistry || availableParalle
       const [program, ...words] = [
         ...machine.enter,
         process.execPath,
-        join(import.meta.dirname, "../../registry/main.ts"),
+        join(import.meta.dirname, "../../fixtures/registry/main.ts"),
       ];
       const started = spawn(program, [...words, "5000", "team/pause:1"], { stdio: ["ignore", "pipe", "inherit"] });
       registry = started;

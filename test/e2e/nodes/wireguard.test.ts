@@ -1,6 +1,6 @@
 // Proves with a packet capture on their router that two nodes exchange pod traffic of both families only encrypted: while it
 // is switched on and off, and when the link is lost. The nodes are network namespaces with the real service. They use
-// wireguard-go, so that any kernel will do; test/vm has the scenario for the kernel's WireGuard.
+// wireguard-go, so that any kernel will do; test/interop/vm has the scenario for the kernel's WireGuard.
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -14,9 +14,9 @@ import { createMemoryApi } from "@keelson/control/memory-api";
 import { silentTelemetry } from "@keelson/sim";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { endProcess } from "../../harness/end-process.ts";
-import { capture } from "../../packets/capture.ts";
-import { addPod, cniFolder } from "../../packets/cni.ts";
-import { obstacle, Place } from "../../packets/place.ts";
+import { capture } from "../../fixtures/packets/capture.ts";
+import { addPod, cniFolder } from "../../fixtures/packets/cni.ts";
+import { obstacle, Place } from "../../fixtures/packets/place.ts";
 import { eventually } from "../local-cluster.ts";
 
 const reason = obstacle(["ip", "nft", "nsenter", "unshare", "tcpdump", "wg", "wireguard-go", `${cniFolder}/ptp`]);

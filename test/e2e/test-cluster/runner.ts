@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { isAlive } from "@keelson/supervisor";
 import { connectCluster, type TestCluster } from "@keelson/test-cluster";
-import { repository } from "../../docs/documents.ts";
+import { repository } from "../../static/docs/documents.ts";
 
 export type Runner = { readonly process: ChildProcess; readonly cluster: TestCluster };
 

@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Service } from "@keelson/api";
 import { onNode } from "../../../libs/installer/local/src/machines/node-machine.ts";
-import { connectApi } from "../../conformance/framework/api.ts";
+import { connectApi } from "../../interop/conformance/framework/api.ts";
 import { eventually, runCommand } from "../../e2e/local-cluster.ts";
 import { nginxPorts } from "./add-ons/nginx/nginx-config.ts";
 import type { UpstreamCluster } from "./cluster.ts";

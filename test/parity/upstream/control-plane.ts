@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type MachineNetwork, perFamily } from "../../../libs/installer/local/src/machines/machine-network.ts";
-import { connectApi } from "../../conformance/framework/api.ts";
+import { connectApi } from "../../interop/conformance/framework/api.ts";
 import { eventually } from "../../e2e/local-cluster.ts";
 import { featureGatesFlag } from "./feature-gates.ts";
 import type { Programs } from "./programs.ts";

@@ -1,7 +1,7 @@
 // What a scenario is, and what it can do to a cluster. The same scenario runs on upstream Kubernetes and on Keelson.
 import type * as api from "@keelson/api";
 import type { IpFamilyName } from "../../../libs/installer/local/src/machines/machine-network.ts";
-import type { Api } from "../../conformance/framework/api.ts";
+import type { Api } from "../../interop/conformance/framework/api.ts";
 
 export type Scenario = {
   /** Unique in the suite. It is the key of the scenario's recording. */
@@ -143,7 +143,7 @@ export type Context = {
   onNode(node: string, script: string): Promise<Ran>;
   /** Imports an image archive on every node, once per cluster. */
   importImage(archive: string): Promise<void>;
-  /** Imports the image with `agnhost` (test/image) and returns its name. It is large: prefer `image` of manifests.ts. */
+  /** Imports the image with `agnhost` (test/fixtures/image) and returns its name. It is large: prefer `image` of manifests.ts. */
   testImage(): Promise<string>;
 
   /** Waits for the other scenarios of the batch, stops what `restarts` names, runs `whileDown`, and starts it again. */

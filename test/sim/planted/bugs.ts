@@ -1,9 +1,9 @@
 // Real bugs of other systems, each as a patch of our source. They are not in the product: `loader.ts` applies the patch
 // while a test process loads the file. A patch that no longer applies fails the test, which keeps the list current.
 
-import { incidentBugs } from "../../history/incidents/planted-bugs.ts";
-import { rightsBugs } from "../../history/rights/planted-bugs.ts";
-import { twinBugs } from "../../history/twins/planted-bugs.ts";
+import { incidentBugs } from "../../judges/history/incidents/planted-bugs.ts";
+import { rightsBugs } from "../../judges/history/rights/planted-bugs.ts";
+import { twinBugs } from "../../judges/history/twins/planted-bugs.ts";
 import {
   crashes,
   deposed,

@@ -29,7 +29,7 @@ else {
 }
 
 function mainOf(bug: PlantedBug): string {
-  if (isOfHistory(bug)) return `../../history/${bug.finder}/main.ts`;
+  if (isOfHistory(bug)) return `../../judges/history/${bug.finder}/main.ts`;
   return isOfModel(bug) ? `../${bug.finder}/main.ts` : "../main.ts";
 }
 

@@ -2,7 +2,9 @@
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-const lists = ["*bugs.ts", "../../history/*/planted-bugs.ts"].map((pattern) => join(import.meta.dirname, pattern));
+const lists = ["*bugs.ts", "../../judges/history/*/planted-bugs.ts"].map((pattern) =>
+  join(import.meta.dirname, pattern),
+);
 
 export function pinSeed(name: string, seed: number): void {
   for (const path of globSync(lists)) {

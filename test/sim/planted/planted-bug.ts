@@ -35,11 +35,11 @@ export type PlantedBug = Edit & {
     | { readonly finder: "cluster"; readonly narrow?: ClusterCorner }
     /** The ledger of `../ledger`. */
     | { readonly finder: "ledger"; readonly narrow?: Partial<LedgerSimOptions> }
-    /** A judge of the history in `../../history`. */
+    /** A judge of the history in `../../judges/history`. */
     | { readonly finder: HistoryJudge; readonly narrow?: object }
   );
 
-/** Each is a directory of `test/history` with a `main.ts` that calls `runModelSeeds`. */
+/** Each is a directory of `test/judges/history` with a `main.ts` that calls `runModelSeeds`. */
 export const historyJudges = ["rights", "incidents", "twins"] as const;
 type HistoryJudge = (typeof historyJudges)[number];
 

@@ -7,7 +7,7 @@ import { becomes } from "../../../chaos/becomes.ts";
 import { leftovers, takeCensus } from "../../../chaos/checkers/leftovers.ts";
 import { NodesCluster } from "../../../chaos/cluster/nodes-cluster.ts";
 import { temporaryDirectory } from "../../e2e/local-cluster.ts";
-import { bundledEnvironment } from "../../suite/bundled-programs.ts";
+import { bundledEnvironment } from "../../runners/suite/bundled-programs.ts";
 import { type Footprint, measureFootprint, MemorySampler, withSupervisor } from "./footprint.ts";
 import { runRounds } from "./round.ts";
 

@@ -1,5 +1,5 @@
 // Proves which settings of a bucket get a warning, also where the access key may not read them, and that a refusal is
-// blamed on its cause. test/backup/s3.test.ts does the same with a real service.
+// blamed on its cause. test/judges/backup/s3.test.ts does the same with a real service.
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";

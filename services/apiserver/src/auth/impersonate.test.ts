@@ -1,4 +1,4 @@
-// Tests the mode of constrained impersonation that depends on the requester's token. test/releases has the others.
+// Tests the mode of constrained impersonation that depends on the requester's token. test/integration/releases has the others.
 import { resourceAttributes } from "@keelson/rest";
 import { expect, it } from "vitest";
 import type { Authorizer } from "./authorizer.ts";

@@ -1,5 +1,5 @@
 // Tests that an undo brings back the earlier object where another has taken its name, and that it is done only if it saw
-// the intended state and nothing is left to do. No controller runs here: test/history/twins has them all.
+// the intended state and nothing is left to do. No controller runs here: test/judges/history/twins has them all.
 import { type JsonObject, textAt } from "@keelson/api";
 import { type AppliedUndo, applyUndo, type Change, type UndoClient, type UndoPlan, withField } from "@keelson/history";
 import { createVirtualClock } from "@keelson/sim";

@@ -1,4 +1,4 @@
-// Tests what an undo plan destroys, refuses and restores. No controller runs here: test/history/twins has them all.
+// Tests what an undo plan destroys, refuses and restores. No controller runs here: test/judges/history/twins has them all.
 import { textAt } from "@keelson/api";
 import { applyUndo, executeUndo, type UndoClient, type UndoPlan, withField } from "@keelson/history";
 import { createVirtualClock } from "@keelson/sim";

@@ -1,5 +1,5 @@
 // Tests `local` and `nfs` volumes in a pod's directory. The file server here can hang, and then no call of the kubelet's own
-// process may touch its mounts. test/vm/scenarios/nfs.ts does the same with a real server.
+// process may touch its mounts. test/interop/vm/scenarios/nfs.ts does the same with a real server.
 import {
   localPath,
   type PersistentVolume,

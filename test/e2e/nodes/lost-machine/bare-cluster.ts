@@ -18,9 +18,9 @@ import type { ApiClient, ApiOutcome } from "@keelson/control";
 import { writeAssets } from "@keelson/envtest/assets";
 import { podTable, policyPodOf, replaceTable, rulesOfPolicy } from "@keelson/netrules";
 import { renderKubeconfig } from "@keelson/pki";
-import { type Environment, startEnvironment } from "../../../envtest/environment.ts";
+import { type Environment, startEnvironment } from "../../../interop/envtest/environment.ts";
 import { endProcess } from "../../../harness/end-process.ts";
-import { Place } from "../../../packets/place.ts";
+import { Place } from "../../../fixtures/packets/place.ts";
 import { temporaryDirectory } from "../../local-cluster.ts";
 
 export type Host = { readonly name: string; readonly address: string; readonly place: Place };

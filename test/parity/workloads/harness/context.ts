@@ -1,7 +1,7 @@
 // The `Context` of one scenario on one cluster.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Event } from "@keelson/api";
-import { type Api, ApiError } from "../../../conformance/framework/api.ts";
+import { type Api, ApiError } from "../../../interop/conformance/framework/api.ts";
 import { runCommand } from "../../../e2e/local-cluster.ts";
 import { shell } from "../manifests.ts";
 import { isFinished, isReady } from "../pod-state.ts";

@@ -6,7 +6,7 @@ import { chmodSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { temporaryDirectory } from "../../../e2e/local-cluster.ts";
-import { bundledEnvironment } from "../../../suite/bundled-programs.ts";
+import { bundledEnvironment } from "../../../runners/suite/bundled-programs.ts";
 import type { Scenario, Side } from "../scenario.ts";
 import type { Outcome } from "./run-scenarios.ts";
 

@@ -3,9 +3,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Node } from "@keelson/api";
-import { type Api, connectApi } from "../../../conformance/framework/api.ts";
+import { type Api, connectApi } from "../../../interop/conformance/framework/api.ts";
 import { eventually, runCommand } from "../../../e2e/local-cluster.ts";
-import { ensureTestImage } from "../../../image/recipe.ts";
+import { ensureTestImage } from "../../../fixtures/image/recipe.ts";
 import { loadScenarioFiles } from "../catalog.ts";
 import { ClusterClock } from "./cluster-clock.ts";
 import { type Cluster, nodes, startCluster } from "./clusters.ts";

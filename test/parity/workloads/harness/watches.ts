@@ -1,6 +1,6 @@
 // One cluster-wide watch per kind, shared by all scenarios, with every change that it has seen.
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Api } from "../../../conformance/framework/api.ts";
+import type { Api } from "../../../interop/conformance/framework/api.ts";
 import type { AnyObject } from "../scenario.ts";
 
 export type Resource = { readonly apiVersion: string; readonly plural: string; readonly namespaced: boolean };

@@ -1,5 +1,5 @@
 // Proves that a shipper continues only what it can prove to be its store's, removes only its own files, and that a restore
-// asks where the location has more than one answer. The same situations on the real state machine are in test/backup/judge.
+// asks where the location has more than one answer. The same situations on the real state machine are in test/judges/backup/judge.
 import { holdsPrefix } from "@keelson/wire";
 import { expect, test } from "vitest";
 import { standbyPatienceMs } from "./limits.ts";

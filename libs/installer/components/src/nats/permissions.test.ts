@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createCa, issueCertificate } from "@keelson/pki";
 import { findNatsServer } from "./find-server.ts";
 import type { NatsUserClass } from "./permissions.ts";
-import { startNatsServers, type NatsFixture } from "../../../../../test/event-log/servers.ts";
+import { startNatsServers, type NatsFixture } from "../../../../../test/integration/event-log/servers.ts";
 
 const binary = findNatsServer() ?? "";
 const directory = mkdtempSync(join(tmpdir(), "keelson-nats-tls-"));

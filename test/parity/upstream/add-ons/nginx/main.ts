@@ -9,7 +9,7 @@ import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { EndpointSlice, Ingress, Secret, Service } from "@keelson/api";
 import { createCa, isPair, type KeyPair } from "@keelson/pki";
-import { connectApi, mergePatch } from "../../../../conformance/framework/api.ts";
+import { connectApi, mergePatch } from "../../../../interop/conformance/framework/api.ts";
 import { nginxConfig } from "./nginx-config.ts";
 
 const [kubeconfig = "", address = "", ...statusAddresses] = process.argv.slice(2);

@@ -44,10 +44,14 @@ async function agnhost(
   t: Context,
   { port, args, env = {} }: { port: number; args: readonly string[]; env?: object },
 ): Promise<string> {
-  const server = spawn(process.execPath, [join(import.meta.dirname, "../../../../image/agnhost/main.ts"), ...args], {
-    env: { ...env },
-    stdio: "ignore",
-  });
+  const server = spawn(
+    process.execPath,
+    [join(import.meta.dirname, "../../../../fixtures/image/agnhost/main.ts"), ...args],
+    {
+      env: { ...env },
+      stdio: "ignore",
+    },
+  );
   t.atEnd(() => server.kill());
   await t.eventually("the server", async () => (await t.onHost(`busybox nc 127.0.0.1 ${port} -e true`)).code === 0);
   return `exec nc -ll -p ${port} -e nc ${machineNetwork(0).gateway} ${port}`;

@@ -1,7 +1,7 @@
 // Steps and scenario shapes that the pod scenarios share.
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync, chmodSync } from "node:fs";
 import type { Container, Pod, PodSpec, Volume, VolumeMount } from "@keelson/api";
-import { ApiError } from "../../../../conformance/framework/api.ts";
+import { ApiError } from "../../../../interop/conformance/framework/api.ts";
 import { shell } from "../../manifests.ts";
 import { podState, statusOf } from "../../pod-state.ts";
 import type { Context, Scenario } from "../../scenario.ts";

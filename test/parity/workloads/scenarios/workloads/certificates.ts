@@ -2,7 +2,7 @@
 import { deepStrictEqual } from "node:assert";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { PodSpec, VolumeProjection } from "@keelson/api";
-import { createTestSigner, decision, type RequestedKey } from "../../../../certificates/signer.ts";
+import { createTestSigner, decision, type RequestedKey } from "../../../../integration/certificates/signer.ts";
 import { idle, shell } from "../../manifests.ts";
 import type { Scenario } from "../../scenario.ts";
 

@@ -1,5 +1,5 @@
 // PodDisruptionBudgets and the eviction API.
-import { ApiError } from "../../../../conformance/framework/api.ts";
+import { ApiError } from "../../../../interop/conformance/framework/api.ts";
 import { isReady } from "../../pod-state.ts";
 import type { Context, Scenario } from "../../scenario.ts";
 import { activePods, labels, selector, setExited, setReady, unscheduled } from "./idle-pods.ts";

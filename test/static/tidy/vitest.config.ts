@@ -1,0 +1,3 @@
+import { defineConfig } from "vitest/config";
+
+export default defineConfig({ test: { include: ["test/static/tidy/**/*.test.ts"], root: ".", testTimeout: 30_000 } });
