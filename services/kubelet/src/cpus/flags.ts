@@ -4,6 +4,13 @@ import { parseCpuList } from "@keelson/pods/internal";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 
 const supportedOptions = ["full-pcpus-only", "strict-cpu-reservation"];
+/** Upstream's other options. They can only be switched off. */
+const unsupportedOptions = [
+  "align-by-socket",
+  "distribute-cpus-across-cores",
+  "distribute-cpus-across-numa",
+  "prefer-align-cpus-by-uncorecache",
+];
 
 export const cpuFlags = {
   "cpu-manager-policy": {
@@ -63,12 +70,18 @@ export function cpuConfigOf(
   return { reserved: total, staticCpus: { reserved: ids ?? count, wholeCoresOnly, isStrict, reconcileEveryMs } };
 }
 
+/** As upstream: names are exact, values are Go's booleans, and of two settings of one option the last counts. */
 function enabledOptions(items: readonly string[], problems: string[]): readonly string[] {
-  const enabled = items.filter((item) => !/=false$/i.test(item)).map((item) => item.replace(/=true$/i, ""));
-  for (const item of items)
-    if (!/=false$/i.test(item) && !supportedOptions.some((name) => item.toLowerCase() === `${name}=true`))
+  const enabled = new Set<string>();
+  for (const item of items) {
+    const [, name = "", value = ""] = /^(.*?)\s*=\s*(.*)$/.exec(item) ?? [];
+    const isOff = /^(false|f|0)$/i.test(value);
+    if (supportedOptions.includes(name) && /^(true|t|1)$/i.test(value)) enabled.add(name);
+    else if (isOff && (supportedOptions.includes(name) || unsupportedOptions.includes(name))) enabled.delete(name);
+    else
       problems.push(
         `--cpu-manager-policy-options can set ${supportedOptions.join(" and ")} to true or false, not "${item}"`,
       );
-  return enabled;
+  }
+  return [...enabled];
 }

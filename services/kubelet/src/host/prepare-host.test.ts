@@ -53,6 +53,9 @@ test.each([
   ["--reserved-cpus=3-1", "must be a list"],
   ["--cpu-manager-policy=static", "needs --reserved-cpus"],
   ["--cpu-manager-policy-options=align-by-socket=true", 'not "align-by-socket=true"'],
+  ["--cpu-manager-policy-options=Full-PCPUs-Only=true", 'not "Full-PCPUs-Only=true"'],
+  ["--cpu-manager-policy-options=unknown=false", 'not "unknown=false"'],
+  ["--cpu-manager-policy-options=full-pcpus-only=yes", 'not "full-pcpus-only=yes"'],
   ["--kube-reserved=gpu=1", 'cannot reserve "gpu"'],
   ["--kube-reserved=memory=-1", "is not a resource and an amount"],
   ["--system-reserved=1Gi", "is not a resource and an amount"],
@@ -61,6 +64,15 @@ test.each([
   ["--enforce-node-allocatable=all", 'not "all"'],
 ])("%s is invalid", (flag, message) => {
   expect(() => resourcesFromFlags([flag])).toThrow(message);
+});
+
+test.each([
+  ["full-pcpus-only=True", true],
+  ["full-pcpus-only=1,align-by-socket=false", true],
+  ["full-pcpus-only=true,full-pcpus-only=false", false],
+])("with the CPU manager's options %s, only whole cores are given: %s", (options, wholeCoresOnly) => {
+  const flags = ["--cpu-manager-policy=static", "--reserved-cpus=0", `--cpu-manager-policy-options=${options}`];
+  expect(resourcesFromFlags(flags).staticCpus).toMatchObject({ wholeCoresOnly });
 });
 
 test("the fields of the configuration file are the flags", () => {
