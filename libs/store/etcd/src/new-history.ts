@@ -25,8 +25,8 @@ export interface Rebirth {
   /** Accepts a database whose keys do not have the hash that it states, such as one that was edited. */
   readonly skipHashCheck?: boolean;
   /**
-   * Begins at `revisionAt(nowMs)`, unless that clock is behind the data or behind `lastKnownRevision`. Only a store of
-   * one member can use it, because members that are restored separately would read different times.
+   * Begins at `revisionAt(nowMs)`, unless that clock is behind the data or behind `lastKnownRevision`. All members must get
+   * the same time, so those that are restored separately cannot use it.
    */
   readonly clock?: { readonly nowMs: number; readonly lastKnownRevision?: number | undefined } | undefined;
 }

@@ -47,8 +47,9 @@ ${machineRestoreHelp}`,
       for (const warning of backup.warnings) context.err(`warning: ${warning}\n`);
       if (backup.point !== undefined) context.out(`restoring ${describePoint(backup.point)}\n`);
       await clearCluster(dataDir);
+      const nowMs = Date.now();
       return restoreCluster(dataDir, async ({ peerUrl, ...member }) => {
-        revision = await restoreMember(backup, { ...member, advertisePeerUrls: [peerUrl], skipHashCheck });
+        revision = await restoreMember(backup, { ...member, advertisePeerUrls: [peerUrl], skipHashCheck, nowMs });
       });
     });
     context.out(`restored at revision ${revision}; start it with keelson up\n`);

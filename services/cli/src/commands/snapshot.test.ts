@@ -4,9 +4,11 @@ import { createHash } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createStoreState } from "@keelson/etcd";
+import { openLmdbStorage } from "@keelson/adapters/lmdb";
 import { MemoryStorage } from "@keelson/sim";
 import { afterAll, expect, test } from "vitest";
 import type { CommandContext } from "../command.ts";
+import { restoreCommand } from "./restore.ts";
 import { snapshotRestoreCommand } from "./snapshot.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "keelson-restore-"));
@@ -63,4 +65,25 @@ test("without a bump the revision stays, and the command says what clients risk"
   const { revision, err } = await restore("unchanged", "--bump-revision=0", "--mark-compacted=false");
   expect(revision).toBe(1);
   expect(err).toContain("watchers can miss changes, and fencing tokens can fall");
+});
+
+test("the members of a local cluster agree, and a second restore begins above the first", async () => {
+  const dataDir = join(folder, "local");
+  mkdirSync(dataDir);
+  const options = { storeMembers: 3, portBase: 20_000, runtime: "hollow" };
+  writeFileSync(join(dataDir, "cluster.json"), JSON.stringify({ format: 1, token: "t", options }));
+  const context = { env: {}, out: () => undefined, err: () => undefined } as unknown as CommandContext;
+  const restoreAll = async (): Promise<number> => {
+    await restoreCommand.run([snapshot, `--data-dir=${dataDir}`], context);
+    const revisions = new Set<number>();
+    for (const name of ["store-1", "store-2", "store-3"]) {
+      const storage = openLmdbStorage({ directory: join(dataDir, "data", name, "data") });
+      revisions.add(createStoreState({ storage }).revision);
+      await storage.close();
+    }
+    expect(revisions.size).toBe(1);
+    return Math.max(...revisions);
+  };
+  const first = await restoreAll();
+  expect(await restoreAll()).toBeGreaterThan(first);
 });

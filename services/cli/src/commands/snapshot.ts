@@ -204,6 +204,8 @@ export type NewMember = Parameters<typeof firstIdentity>[0] & {
   readonly changesClusterId?: boolean;
   /** Without it, a cluster of one member takes its revision from the clock. */
   readonly bumpRevision?: number;
+  /** One reading of the clock for all members. With it, a cluster of several takes its revision from the clock too. */
+  readonly nowMs?: number;
   readonly markCompacted?: boolean;
   readonly skipHashCheck?: boolean;
   /**
@@ -219,7 +221,8 @@ export async function restoreMember(source: string | FetchedSource, member: NewM
     typeof source === "string" ? { snapshotFile: source, point: undefined } : source;
   const { dataDir, walDir, markCompacted = true, skipHashCheck = false } = member;
   const { bumpRevision = point?.bumpRevision ?? recoveryRevisionBump } = member;
-  const usesClock = member.bumpRevision === undefined && member.initialCluster.length === 1;
+  const membersAgree = member.initialCluster.length === 1 || member.nowMs !== undefined;
+  const usesClock = member.bumpRevision === undefined && membersAgree;
   // Without a bump the result stands for the moment itself, as in an extracted snapshot, and gets no tag.
   const addedKeys = point !== undefined && bumpRevision > 0 && markCompacted ? restoredTagKeys(point) : [];
   const parent = point && member.stopsParent === true ? { ...point.parent, timelineEnds: [] } : point?.parent;
@@ -240,7 +243,9 @@ export async function restoreMember(source: string | FetchedSource, member: NewM
         walDir,
         identity: firstIdentity(member),
         changesClusterId: member.changesClusterId === true && point === undefined,
-        clock: usesClock ? { nowMs: Date.now(), lastKnownRevision: point?.lastKnownRevision } : undefined,
+        clock: usesClock
+          ? { nowMs: member.nowMs ?? Date.now(), lastKnownRevision: point?.lastKnownRevision }
+          : undefined,
         bumpRevision,
         markCompacted,
         skipHashCheck,

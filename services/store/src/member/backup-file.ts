@@ -56,7 +56,7 @@ export type RestoreOptions = {
    * otherwise take the restored ones for their peers.
    */
   readonly changesClusterId?: boolean;
-  /** Takes the new revision from the clock instead of `bumpRevision`. Only for a cluster of one member. */
+  /** Takes the new revision from the clock instead of `bumpRevision`. All members must get the same time. */
   readonly clock?: Rebirth["clock"];
   /** Added to the backup's revision: more than any client can have seen after the backup was taken. */
   readonly bumpRevision: number;
