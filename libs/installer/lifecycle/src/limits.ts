@@ -17,8 +17,13 @@ export const peersMax = 64;
 export const rolloutLockWaitMs = 45_000;
 /** A machine's job waits this long for the cluster lock, whose holder may have died. */
 export const jobLockWaitMs = 60_000;
-/** The coordinator waits this long for one machine: enough for a start that times out, and for its rollback. */
-export const jobLimitMs = 20 * 60_000;
+/**
+ * The coordinator waits this long for one machine's job. On a busy machine, a start that makes no progress times out after
+ * 30 minutes, and its rollback can take as long again.
+ */
+export const jobLimitMs = 65 * 60_000;
+/** It gives up earlier on a machine that has not answered for this long. */
+export const silenceLimitMs = 20 * 60_000;
 /** A job that was interrupted, or whose order was lost, is started again. */
 export const jobAttemptsMax = 3;
 export const rolloutPollMs = 1_000;

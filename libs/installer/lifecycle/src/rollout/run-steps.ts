@@ -6,6 +6,7 @@ import {
   jobLimitMs,
   namedMachinesMax,
   rolloutPollMs,
+  silenceLimitMs,
   stillWaitingMs,
 } from "../limits.ts";
 import type { Observed, RolloutStep } from "./plan-rollout.ts";
@@ -46,11 +47,14 @@ export async function observe<Machine extends Target>(
 /** Until the machine answers and has no job. */
 export async function awaitIdle(run: Run, machine: Target): Promise<MachineState> {
   const wait = new Wait(run.ports, jobLimitMs);
+  let answeredAtMs = run.ports.monotonicMs();
   for (;;) {
     const state = await stateOf(run, machine);
     if (typeof state !== "string" && state.job?.state !== "running") return state;
+    if (typeof state !== "string") answeredAtMs = run.ports.monotonicMs();
+    const isSilent = run.ports.monotonicMs() - answeredAtMs >= silenceLimitMs;
     const what = `${machine.name} (${typeof state === "string" ? state : describeFailing(state) || "it is being checked"})`;
-    if (!(await wait.goesOn(what)))
+    if (isSilent || !(await wait.goesOn(what)))
       throw new AppError("rollout.unreachable", `gave up waiting for ${what}: see keelson status there`);
   }
 }
