@@ -176,7 +176,9 @@ export class S3Client {
     const offsetMs = Date.parse(headers.date ?? "") - Date.now();
     const isSkewed = Math.abs(offsetMs - this.#clockOffsetMs) > 60_000;
     if (isSkewed) this.#clockOffsetMs = offsetMs;
-    const known = code.startsWith("KMS.") ? "check the bucket's KMS key, and the rights to it" : remedyByCode.get(code);
+    const known = code.startsWith("KMS.")
+      ? "check the bucket's KMS key, and the permissions on it"
+      : remedyByCode.get(code);
     if (status === 401 || status === 403 || known === renewToken) {
       const remedy = known ?? "check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and the key's permissions on the bucket";
       return new AppError("backup.bucket-denied", `${text}; ${remedy}`, { retryable: isSkewed });

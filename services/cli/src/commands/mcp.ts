@@ -17,7 +17,7 @@ const flags = {
     kind: "string",
     default: "masked",
     oneOf: ["masked", "unmasked", "none"],
-    help: "how why quotes logs: masked hides the values of the pod's Secrets, and needs the right to get them; unmasked; none",
+    help: "how why quotes logs: masked hides the values of the pod's Secrets, and needs permission to get them; unmasked; none",
   },
   "data-dir": clusterFlags["data-dir"],
   kubeconfig: clusterFlags.kubeconfig,

@@ -78,14 +78,17 @@ async function openShared(
   const recorder = { ...none, servers: [server], ca, token: undefined, namespace: undefined };
   const cluster = loadCluster();
   if (cluster.impersonation !== undefined)
-    throw new AppError("cli.usage", "a shared recording checks your own rights, and this context impersonates a user");
+    throw new AppError(
+      "cli.usage",
+      "a shared recording checks your own permissions, and this context impersonates a user",
+    );
   const withTokenOf = ({ token, namespace, servers }: ClientConfig): ClientConfig => {
     if (servers[0] !== cluster.servers[0])
       throw new AppError("record.other-cluster", `the kubeconfig now names ${servers[0]}, so its token is not sent`);
     if (token !== undefined) return { ...recorder, token, namespace };
     throw new AppError(
       "cli.usage",
-      "a shared recording checks your rights with your bearer token, and this context has none",
+      "a shared recording checks your permissions with your bearer token, and this context has none",
     );
   };
   withTokenOf(cluster);

@@ -50,7 +50,7 @@ export const recordCommand: Command = {
   summary: "record the history of any Kubernetes cluster",
   help: `${usage}
 
-Follows the cluster with read rights only, until Ctrl-C. The directory is keelson-recording by default, and a later run continues it.
+Follows the cluster with read permissions only, until Ctrl-C. The directory is keelson-recording by default, and a later run continues it.
 Open it with --recording DIRECTORY in the history commands and the dashboard, also while it records.
 
 ${flagsHelp(flags)}`,

@@ -43,7 +43,7 @@ export const whyCommand = historyCommand({
   name: "why",
   summary: "say what is wrong with a cluster, a namespace or an object, and which change is behind it",
   usage: "[KIND/NAME [FIELD] | REVISION]",
-  description: `It needs only read rights, on any Kubernetes cluster. With a history it also names the change behind a problem, lists an object's
+  description: `It needs only read permissions, on any Kubernetes cluster. With a history it also names the change behind a problem, lists an object's
 changes even after its deletion, and says who set a FIELD: a path or its end, such as spec.replicas or image. With a revision, it is keelson show.`,
   flags,
   args: [0, 3],

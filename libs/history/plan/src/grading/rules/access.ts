@@ -100,7 +100,7 @@ function opening(difference: Edit, context: Context): string | false {
     const isNew = () =>
       kind === "ServiceAccount" && context.before.get("serviceaccounts", namespace, name) === undefined;
     if (allows(rules, { verbs: ["*"], group: "*", resource: "*" }) && !isNew())
-      return `gives ${kind} ${name} all rights`;
+      return `gives ${kind} ${name} all permissions`;
   }
   return false;
 }
@@ -159,14 +159,17 @@ function takesFromIdleOperators(difference: Edit, context: Context): boolean {
 const outgrown = {
   grade: "harmless",
   kinds,
-  assumption: "The chart's new version is assumed not to need the rights that these gave to its idle operator",
+  assumption: "The chart's new version is assumed not to need the permissions that these gave to its idle operator",
   claim: (one: Edit, context: Context) =>
-    takesFromIdleOperators(one, context) && "takes rights from an operator that has no objects, and gets a new version",
+    takesFromIdleOperators(one, context) &&
+    "takes permissions from an operator that has no objects, and gets a new version",
 } as const;
 
 function lossText(difference: Edit, context: Context): string | false {
   const [grant] = losses(difference, context);
-  return grant !== undefined && `takes rights from ${grant.subject.kind} ${grant.subject.name}, which may need them`;
+  return (
+    grant !== undefined && `takes permissions from ${grant.subject.kind} ${grant.subject.name}, which may need them`
+  );
 }
 
 const pattern = /^(?:rules|subjects)\b/;
