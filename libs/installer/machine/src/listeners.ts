@@ -1,6 +1,6 @@
 // The ports of a machine, those of Kubernetes and etcd where they have one. `listeners` is the one source for the preflight
 // checks, the firewall commands and the port table of docs/reference/ports.md.
-import { disabledPartsOf, type MachineRole, type MachineSettings } from "@keelson/lifecycle";
+import { disabledPartsOf, type MachineSettings } from "@keelson/lifecycle";
 
 export const machinePorts = {
   /** Unless `--apiserver-bind-port` says otherwise. */
@@ -53,7 +53,7 @@ export type Listener = {
   readonly protocols: readonly Protocol[];
   readonly purpose: string;
   /** Nodes are control planes and workers. Store members are control planes and store-only machines. */
-  readonly on: "control planes" | "store members" | "nodes" | "every machine";
+  readonly on: "control planes" | "store members" | "nodes" | "every machine" | "standbys";
   /** `advertised`: the machine's address. `rules`: no socket; the rules of kube-proxy forward it. */
   readonly binds: readonly ("advertised" | "any" | "loopback" | "rules")[];
   /** Who must reach it; absent where only the machine itself does. */
@@ -215,7 +215,7 @@ export const listeners: readonly Listener[] = [
     flag: ["kube-proxy", "metrics-bind-address"],
   },
   { ...storeMembers, binds: ["loopback"], port: ports.storeMetrics, purpose: "store metrics" },
-  { ...scraped, port: ports.standbyMetrics, purpose: "a standby's metrics, until it takes over" },
+  { ...scraped, on: "standbys", port: ports.standbyMetrics, purpose: "a standby's metrics, until it takes over" },
   { ...localOnControlPlanes, port: ports.apiserverHealth, purpose: "API server health" },
   { ...scraped, port: ports.dnsHealth, purpose: "cluster DNS metrics; health on loopback" },
   { ...localOnControlPlanes, port: ports.metricsDatabase, purpose: "metrics database, if one is installed" },
@@ -236,11 +236,12 @@ const portsOfParts: Readonly<Record<string, readonly number[]>> = {
   ingress: [80, 443, ports.ingressHttp, ports.ingressHttps, ports.ingressHealth, gatewayPorts.port],
 };
 
-const rolesOf: Readonly<Record<Listener["on"], readonly MachineRole[]>> = {
-  "control planes": ["control-plane"],
-  "store members": ["control-plane", "store"],
-  nodes: ["control-plane", "worker"],
-  "every machine": ["control-plane", "worker", "store"],
+const includesMachine: Readonly<Record<Listener["on"], (settings: MachineSettings) => boolean>> = {
+  "control planes": ({ role }) => role === "control-plane",
+  "store members": ({ role }) => role !== "worker",
+  nodes: ({ role }) => role !== "store",
+  "every machine": () => true,
+  standbys: ({ isStandby }) => isStandby === true,
 };
 
 /** The listeners of one machine, with the numbers that its settings give them. */
@@ -252,7 +253,7 @@ export function listenersOf(settings: MachineSettings, hasNatsServer: boolean): 
   ];
   return listeners
     .filter(({ port }) => !unused.includes(port))
-    .filter(({ on, needs }) => rolesOf[on].includes(settings.role) && present.includes(needs))
+    .filter(({ on, needs }) => includesMachine[on](settings) && present.includes(needs))
     .flatMap((listener) => configured(listener, settings) ?? []);
 }
 

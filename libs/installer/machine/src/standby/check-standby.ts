@@ -152,10 +152,8 @@ async function checkFiles(machine: Machine): Promise<StandbyCheck> {
 
 async function hostFacts({ files, settings }: Machine): Promise<HostFacts> {
   const { address } = settings;
-  // Of these ports, a standby itself uses only that of its metrics.
   const wanted = listenersOf(settings, findProgram("nats-server") !== undefined).filter(
-    ({ on, binds, port }) =>
-      on === "control planes" && !binds.includes("rules") && port !== machinePorts.standbyMetrics,
+    ({ on, binds }) => on === "control planes" && !binds.includes("rules"),
   );
   const probes = wanted.map(async ({ port, binds }) => {
     const host = binds.includes("loopback") ? ownAddress(address) : address;
