@@ -99,6 +99,8 @@ export class RelayedServer {
   isReordering = false;
   /** How often transactions were sent together. Each such group costs a real store one sync. */
   roundTrips = 0;
+  /** The requests that this server has sent to the store. */
+  readonly calls: ("read" | "transaction")[] = [];
   readonly #cluster: RelayedCluster;
   readonly #inFlight: (() => void)[] = [];
 
@@ -145,6 +147,7 @@ export class RelayedServer {
   }
 
   async #relay(path: string, message: object): Promise<object> {
+    this.calls.push(path === KV.Range.path ? "read" : "transaction");
     if (path === KV.Range.path) return this.#cluster.range(message);
     if (path !== KV.Txn.path) throw new RpcError(rpcStatus.unimplemented, `unknown method ${path}`);
     const request = TxnRequest.decode(TxnRequest.encode(message));

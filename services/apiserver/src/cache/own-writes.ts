@@ -1,5 +1,6 @@
 // Objects that this server has written but not yet seen in the watch stream. When the same bytes arrive, watchers reuse
-// the writer's parsed object and encodings instead of parsing them again.
+// the writer's parsed object and encodings instead of parsing them again. Until then, the next write of the same key can
+// start from an acknowledged one instead of the older cached object.
 import { isJsonObject, type KubeObject } from "@keelson/api";
 import { byteString, equalBytes, InFlightMap, utf8 } from "@keelson/base";
 import { withMeta } from "@keelson/rest";
@@ -8,6 +9,8 @@ import { encodeStored, keepEncoding } from "./cached-object.ts";
 
 export class OwnWrite {
   readonly value: Uint8Array;
+  /** Set once the store has acknowledged the write. */
+  revision: number | undefined;
   #object: KubeObject;
 
   constructor(object: KubeObject) {
@@ -23,8 +26,9 @@ export class OwnWrite {
     return this.#object;
   }
 
-  /** The same for the writer, whose response can reuse the stored bytes. */
+  /** Records the store's acknowledgement. Returns the object for the response, which can reuse the stored bytes. */
   written(revision: number): KubeObject {
+    this.revision = revision;
     return keepEncoding(this.at(revision), this.value);
   }
 }
@@ -40,6 +44,15 @@ export class OwnWrites {
     this.#writes.set(byteString(utf8(key)), write);
     if (this.#writes.size > ownWritesMax) this.#writes.delete(this.#writes.keys().next().value as string);
     return write;
+  }
+
+  /** This server's last write of the key, whatever its outcome, until the cache has it. */
+  last(key: string): OwnWrite | undefined {
+    return this.#writes.get(byteString(utf8(key)));
+  }
+
+  clear(): void {
+    this.#writes.clear();
   }
 
   /** Removes and returns the write that produced these bytes, if this server made it. */

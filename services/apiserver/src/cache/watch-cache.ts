@@ -76,6 +76,8 @@ export class WatchCache {
     const before = this.#collections;
     this.#collections = new Map();
     this.#historyStart = revision;
+    // A restored store may lack writes that it had acknowledged, and use their revisions again.
+    this.ownWrites.clear();
     for (const entry of entries) {
       const collection = this.collection(resourceOfKey(entry.key));
       const key = entry.key.slice();

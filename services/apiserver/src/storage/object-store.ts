@@ -1,5 +1,5 @@
-// Reads and conditional writes of objects. A read-modify-write starts from the cached object. If that would end
-// the request without a write, the object is first confirmed with the store.
+// Reads and conditional writes of objects. A read-modify-write starts from the newest version that this server knows.
+// If that would end the request without a write, the object is first confirmed with the store.
 import { AppError, prefixEnd, text, utf8 } from "@keelson/base";
 import { decodeStored, type FailureStatus, jsonEqual, type KubeObject } from "@keelson/api";
 import type { EtcdClient, StoreEntry, StoreGuard, StoreWrite, WriteCause } from "@keelson/feeds";
@@ -91,6 +91,16 @@ export class ObjectStore {
   cached(key: string): Stored | undefined {
     const found = this.inCache(key);
     return found === undefined ? undefined : { object: found.object, revision: found.revision };
+  }
+
+  /**
+   * The cached object, or this server's acknowledged write of it if the cache has not got that far. Either may be stale,
+   * so only a write that compares the revision can rely on it.
+   */
+  lastKnown(key: string): Stored | undefined {
+    const write = this.#cache.ownWrites.last(key);
+    if (write?.revision === undefined || write.revision <= this.#cache.revision) return this.cached(key);
+    return { object: write.at(write.revision), revision: write.revision };
   }
 
   /** The cached objects of one resource whose keys start with `prefix`. They stay parsed. */
@@ -188,9 +198,9 @@ export class ObjectStore {
     options: ModifyOptions,
     change: (stored: Stored, transaction: Transaction) => Promise<Modification> | Modification,
   ): Promise<ModifyResult> {
-    const fromCache = this.cached(key);
-    let stored = fromCache ?? (await this.fresh(key));
-    let confirmed = fromCache === undefined;
+    const known = this.lastKnown(key);
+    let stored = known ?? (await this.fresh(key));
+    let confirmed = known === undefined;
     for (let attempt = 1; ; attempt++) {
       if (stored === undefined) return { ok: false, status: options.missing() };
       const transaction = this.begin(attempt > 1);
