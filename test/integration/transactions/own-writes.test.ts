@@ -1,7 +1,8 @@
 // Proves that a write which follows another through the same API server needs one trip to the store although the cache
 // lags, and that no response rests on the earlier write once another server has changed the object.
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { beforeEach, describe, expect, test } from "vitest";
-import type { TestAnswer } from "../../../services/apiserver/src/testing/test-server.ts";
+import { startExchange, type TestAnswer } from "../../../services/apiserver/src/testing/test-server.ts";
 import { core, RelayedCluster, type RelayedServer } from "./relayed-cluster.ts";
 
 const maps = `${core}/configmaps`;
@@ -94,5 +95,66 @@ describe("after a write that the cache lacks", () => {
   test("a snapshot from an earlier revision, as after a restore, ends its use", async () => {
     a.server.cache.reset([], 1);
     expect(await tripsOf(() => set(a, { z: "3" }))).toEqual([200, "read", "transaction"]);
+  });
+});
+
+describe("a fenced write", () => {
+  const leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
+  const changeLease = (server: RelayedServer, spec: object) => server.send("PATCH", `${leases}/l`, { spec });
+  const renew = () => changeLease(a, { renewTime: "2026-01-01T00:00:00.000000Z" });
+
+  async function write(): Promise<TestAnswer> {
+    const headers = { "keelson-fence": "default/l/0/leader" };
+    const exchange = startExchange(a.server, {
+      method: "POST",
+      path: maps,
+      body: { metadata: { name: "m" } },
+      headers,
+    });
+    await exchange.handled;
+    return exchange;
+  }
+
+  /** Starts the write once the change of the Lease is on its way to the store. */
+  async function writeBehind(change: () => Promise<TestAnswer>): Promise<[number, ...string[]]> {
+    const turn = nextTurn();
+    const changed = change();
+    await turn;
+    const trips = await tripsOf(write);
+    await changed;
+    return trips;
+  }
+
+  beforeEach(async () => {
+    await a.send("POST", leases, { metadata: { name: "l" }, spec: { holderIdentity: "leader" } });
+    a.isLagging = true;
+  });
+
+  test("needs one transaction after a renewal that the cache lacks", async () => {
+    await renew();
+    expect(await tripsOf(write)).toEqual([201, "transaction"]);
+  });
+
+  test("needs one transaction behind a renewal in flight", async () => {
+    expect(await writeBehind(renew)).toEqual([201, "transaction"]);
+  });
+
+  test("succeeds if it overtakes the renewal", async () => {
+    let trips: unknown;
+    a.fault = { kind: "delay", key: "leases", meanwhile: async () => (trips = await tripsOf(write)) };
+    await renew();
+    expect(trips).toEqual([201, "transaction", "transaction"]);
+  });
+
+  test("is refused behind a renewal that comes too late", async () => {
+    await changeLease(b, { holderIdentity: "next", leaseTransitions: 1 });
+    expect((await writeBehind(renew))[0]).toBe(409);
+    expect((await b.send("GET", map)).code).toBe(404);
+  });
+
+  test("is refused behind a takeover in flight", async () => {
+    const takeOver = () => changeLease(a, { holderIdentity: "next", leaseTransitions: 1 });
+    expect((await writeBehind(takeOver))[0]).toBe(409);
+    expect((await b.send("GET", map)).code).toBe(404);
   });
 });

@@ -11,11 +11,17 @@ export class OwnWrite {
   readonly value: Uint8Array;
   /** Set once the store has acknowledged the write. */
   revision: number | undefined;
+  /** False once the attempt has ended, with any outcome. */
+  isInFlight = true;
   #object: KubeObject;
 
   constructor(object: KubeObject) {
     this.value = encodeStored(object);
     this.#object = object;
+  }
+
+  get object(): KubeObject {
+    return this.#object;
   }
 
   /** The object as stored at that revision. The response and the watch event share the same instance. */

@@ -33,7 +33,8 @@ export function createEncryptedStore(store: EtcdClient, transformer: Transformer
     if (guard === undefined) return how;
     const holds = (entry: StoreEntry | undefined): boolean =>
       guard.holds(entry && { ...entry, value: decryptNow(transformer, entry) });
-    return { ...how, guard: { ...guard, holds } };
+    // The guard's value is plaintext, which the store must not see.
+    return { ...how, guard: { key: guard.key, revision: guard.revision, holds } };
   };
   // Encryption is randomized, so a condition on a value must use the ciphertext with which that value was written.
   const ciphertexts = new WeakMap<Uint8Array, ReturnType<Transformer["encrypt"]>>();

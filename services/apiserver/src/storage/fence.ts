@@ -1,6 +1,6 @@
 // Fencing of a leader's writes. The header names a Lease, its term (leaseTransitions) and its holder. The Lease is
 // checked in the same store transaction as the write, so a deposed leader's request has no effect however late it
-// arrives. The cache only supplies the revision to compare.
+// arrives. What this server knows of the Lease only decides what is compared first.
 import { AppError } from "@keelson/base";
 import type { KubeObject } from "@keelson/api";
 import type { StoreGuard } from "@keelson/feeds";
@@ -28,10 +28,13 @@ export function fenceOf(objects: ObjectStore, { request }: RequestContext): Stor
     return holderIdentity === holder && leaseTransitions === Number(transitions);
   };
   const key = `/registry/leases/${namespace}/${name}`;
-  const cached = objects.cached(key);
+  const known = objects.lastKnown(key);
+  // A renewal in flight reaches the store before this write, which would fail on the old revision and be sent again.
+  const renewal = objects.inFlight(key);
   return {
     key,
-    revision: isHeld(cached?.object) ? (cached?.revision ?? noRevision) : noRevision,
+    revision: isHeld(known?.object) ? (known?.revision ?? noRevision) : noRevision,
+    value: isHeld(renewal?.object) ? renewal?.value : undefined,
     holds: (entry) => entry !== undefined && isHeld(parseStored(entry.value, entry.modRevision)),
   };
 }

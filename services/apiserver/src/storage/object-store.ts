@@ -8,11 +8,12 @@ import type { Clock } from "@keelson/ports";
 import { resourceOfKey } from "@keelson/wire";
 import { withMeta } from "@keelson/rest";
 import { type CachedObject, parseStored } from "../cache/cached-object.ts";
+import type { OwnWrite } from "../cache/own-writes.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { Staleness } from "../encryption/encrypted-store.ts";
 import { cacheLagMs, eventTtlSeconds as usualEventTtlSeconds, updateAttemptsMax } from "../limits.ts";
 import type { Latencies } from "../request/latencies.ts";
-import { type Commit, type Stored, Transaction } from "./transaction.ts";
+import { type Commit, type Send, type Stored, Transaction } from "./transaction.ts";
 
 /** The action that a read-modify-write chooses. */
 export type Modification =
@@ -43,10 +44,10 @@ export type CommitOptions = {
   readonly latencies?: Latencies | undefined;
 };
 
-/** A put, or a delete if `value` is undefined, of a key at the mod revision `expected`, which is 0 for a new key. */
+/** A put, or a delete if `put` is undefined, of a key at the mod revision `expected`, which is 0 for a new key. */
 type Write = {
   readonly key: string;
-  readonly value: Uint8Array | undefined;
+  readonly put: OwnWrite | undefined;
   readonly expected: number;
   readonly cause: WriteCause;
 };
@@ -101,6 +102,12 @@ export class ObjectStore {
     const write = this.#cache.ownWrites.last(key);
     if (write?.revision === undefined || write.revision <= this.#cache.revision) return this.cached(key);
     return { object: write.at(write.revision), revision: write.revision };
+  }
+
+  /** This server's write of the key that the store has not answered yet. */
+  inFlight(key: string): OwnWrite | undefined {
+    const write = this.#cache.ownWrites.last(key);
+    return write?.isInFlight === true ? write : undefined;
   }
 
   /** The cached objects of one resource whose keys start with `prefix`. They stay parsed. */
@@ -183,11 +190,7 @@ export class ObjectStore {
   ): Promise<CreateResult> {
     if (options.dryRun) return (await this.fresh(key)) === undefined ? { kind: "created", object } : { kind: "exists" };
     const write = this.#cache.ownWrites.begin(key, object);
-    const commit = await this.#commit(
-      transaction,
-      { key, value: write.value, expected: 0, cause: options.cause },
-      options,
-    );
+    const commit = await this.#commit(transaction, { key, put: write, expected: 0, cause: options.cause }, options);
     if (commit.kind === "written") return { kind: "created", object: write.written(commit.revision) };
     return commit.kind === "mismatch" ? { kind: "exists" } : commit;
   }
@@ -227,7 +230,7 @@ export class ObjectStore {
       const cause =
         wanted.kind === "write" ? causeOfUpdate(options.cause, stored.object, wanted.object) : options.cause;
       const expected: number = stored.revision;
-      const commit: Commit = await this.#commit(transaction, { key, value: write?.value, expected, cause }, options);
+      const commit: Commit = await this.#commit(transaction, { key, put: write, expected, cause }, options);
       if (commit.kind === "written") {
         return {
           ok: true,
@@ -257,7 +260,7 @@ export class ObjectStore {
     const kmsFailure = this.#staleness?.kmsFailureOf(entry);
     if (kmsFailure !== undefined) throw kmsFailure;
     if (options.dryRun) return "written";
-    const write = { key, value: undefined, expected: entry.modRevision, cause: options.cause };
+    const write = { key, put: undefined, expected: entry.modRevision, cause: options.cause };
     return (await this.#commit(this.begin(), write, options)).kind;
   }
 
@@ -271,11 +274,12 @@ export class ObjectStore {
     write: Write,
     { guard, progress, latencies }: CommitOptions,
   ): Promise<Commit> {
-    const { key, value, expected } = write;
+    const { key, put, expected } = write;
+    const value = put?.value;
     const isEvent = value !== undefined && key.startsWith("/registry/events/");
     const lease = isEvent ? await this.#leaseForEvent() : undefined;
     const cause = write.cause.at === undefined ? { ...write.cause, at: this.#clock.wallMs() } : write.cause;
-    return transaction.commit(async ({ conditions, changes }) => {
+    const send: Send = async ({ conditions, changes }) => {
       const how = {
         cause,
         guard,
@@ -296,7 +300,12 @@ export class ObjectStore {
       }
       if (progress !== undefined) progress.hasWritten = true;
       return { kind: "written", revision: written.revision };
-    });
+    };
+    try {
+      return await transaction.commit(send);
+    } finally {
+      if (put !== undefined) put.isInFlight = false;
+    }
   }
 
   /** Events share leases for a minute or 5% of their lifetime, so that the store does not hold one per event. */

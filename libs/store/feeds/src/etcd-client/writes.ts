@@ -16,6 +16,8 @@ export type StoreGuard = {
   readonly key: string;
   /** Mod revision at which `holds` was true, as far as the writer knows. */
   readonly revision: number;
+  /** A value for which `holds` is true, and which the key is about to get. It is compared instead of the revision. */
+  readonly value?: Uint8Array | undefined;
   /** Whether the key as it is now allows the write. */
   readonly holds: (entry: StoreEntry | undefined) => boolean;
 };
@@ -102,12 +104,13 @@ async function write(transact: Transact, request: GuardedWrite): Promise<StoreWr
     if (answer.succeeded) return { ok: true, revision };
     const [current, guarding] = answer.responses.map(({ responseRange }) => responseRange?.kvs[0]);
     if (guard === undefined || (current?.modRevision ?? 0) !== expected) return { ok: false, current, revision };
-    if ((guarding?.modRevision ?? 0) === guard.revision) return { ok: false, current, revision };
+    const guardRevision = guarding?.modRevision ?? 0;
+    if (guard.value === undefined && guardRevision === guard.revision) return { ok: false, current, revision };
     if (!guard.holds(guarding))
       throw new AppError("store.fenced", `the guard condition on ${guard.key} no longer holds`);
     if (tries >= guardTriesMax)
       throw new AppError("store.overloaded", `the guard key ${guard.key} keeps being modified`);
-    guard = { ...guard, revision: guarding?.modRevision ?? 0 };
+    guard = { ...guard, revision: guardRevision, value: undefined };
   }
 }
 
@@ -118,7 +121,7 @@ function transactionOf({ key: name, value, expected, how }: GuardedWrite, guard:
   const failure = [{ requestRange: { key, limit: 1 } }];
   if (guard !== undefined) {
     const guardKey = utf8(guard.key);
-    compare.push(hasRevision(guardKey, guard.revision));
+    compare.push(guard.value === undefined ? hasRevision(guardKey, guard.revision) : hasValue(guardKey, guard.value));
     failure.push({ requestRange: { key: guardKey, limit: 1 } });
   }
   for (const condition of how?.conditions ?? []) compare.push(compareFor(condition));
@@ -131,13 +134,17 @@ function hasRevision(key: Uint8Array, modRevision: number): Compare {
   return { result: CompareResult.EQUAL, target: CompareTarget.MOD, key, modRevision };
 }
 
+function hasValue(key: Uint8Array, value: Uint8Array): Compare {
+  return { result: CompareResult.EQUAL, target: CompareTarget.VALUE, key, value };
+}
+
 function compareFor(condition: StoreCondition): Compare {
   const key = utf8(condition.key);
   switch (condition.kind) {
     case "revision":
       return hasRevision(key, condition.revision);
     case "value":
-      return { result: CompareResult.EQUAL, target: CompareTarget.VALUE, key, value: condition.value };
+      return hasValue(key, condition.value);
     case "none-created": {
       const range = { key, rangeEnd: prefixEnd(key) };
       return {
