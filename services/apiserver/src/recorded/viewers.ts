@@ -64,7 +64,7 @@ export class Viewers {
     if (code === 401 || code === 403) return undefined;
     throw new AppError(
       "record.unverified",
-      `your rights cannot be checked with the recorded cluster: ${textAt(body, "message")}`,
+      `your permissions cannot be checked with the recorded cluster: ${textAt(body, "message")}`,
     );
   }
 }

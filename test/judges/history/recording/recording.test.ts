@@ -363,7 +363,7 @@ test("a viewer reads what the cluster allows them now, and nothing while it cann
   await expect(log("stranger")).rejects.toMatchObject({ status: 401 });
   byToken.isDown = true;
   await clock.advance(10_000);
-  await expect(log("ada")).rejects.toThrow("your rights cannot be checked");
+  await expect(log("ada")).rejects.toThrow("your permissions cannot be checked");
   byToken.isDown = false;
   await send("DELETE", `${bindings}/ada`);
   expect(await log("ada")).toEqual([]);
