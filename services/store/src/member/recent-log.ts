@@ -1,6 +1,6 @@
-// A cache of the newest revisions, decoded and consecutive, so that watchers at or near the head share their encoded
-// events. It is bounded by count and bytes, and older revisions are read from the store. The watch hub fills it while
-// there are watchers.
+// A cache of the newest revisions, decoded and consecutive, so that watchers near the head share their encoded events.
+// It is bounded by count and bytes, and older revisions are read from the store. The watch hub keeps revisions in it
+// while a watcher is behind.
 import { assert, Deque } from "@keelson/base";
 import type { RevisionRecord } from "@keelson/mvcc";
 import { recentBytesMax, recentRevisionsMax } from "./limits.ts";

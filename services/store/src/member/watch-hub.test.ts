@@ -135,6 +135,25 @@ beforeEach(() => {
   bench = new Bench();
 });
 
+describe("recent revisions", () => {
+  it("stay in memory only while a watcher is behind", async () => {
+    const kept = (from) => bench.hub.recent.read(from, 10)?.map(({ revision }) => revision);
+    const client = bench.client();
+    client.create(prefix("a"));
+    client.block();
+    bench.put("a/1");
+    expect(kept(2)).toBeUndefined();
+    bench.put("a/2");
+    bench.put("a/3");
+    expect(kept(3)).toEqual([3, 4]);
+    await client.unblock();
+    await bench.settle();
+    bench.put("a/4");
+    expect(kept(3)).toBeUndefined();
+    expect(client.events).toEqual(["a/1@2", "a/2@3", "a/3@4", "a/4@5"]);
+  });
+});
+
 describe("events", () => {
   it("reach a watcher at the head as they are applied, each once, in order", () => {
     const client = bench.client();

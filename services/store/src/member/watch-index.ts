@@ -16,6 +16,12 @@ type Group<Member> = { readonly range: KeyRange; readonly audiences: Map<string,
 export class AudienceIndex<Member extends { readonly selection: WatchSelection }> {
   readonly #exact = new Map<string, Group<Member>>();
   readonly #ranges = new Map<string, Group<Member>>();
+  #size = 0;
+
+  /** The number of watchers. */
+  get size(): number {
+    return this.#size;
+  }
 
   add(member: Member): void {
     const { selection } = member;
@@ -25,9 +31,10 @@ export class AudienceIndex<Member extends { readonly selection: WatchSelection }
     let group = table.get(name);
     if (group === undefined) table.set(name, (group = { range, audiences: new Map() }));
     const form = formName(selection);
-    const audience = group.audiences.get(form);
-    if (audience === undefined) group.audiences.set(form, { selection, members: new Set([member]) });
-    else audience.members.add(member);
+    let audience = group.audiences.get(form);
+    if (audience === undefined) group.audiences.set(form, (audience = { selection, members: new Set() }));
+    if (!audience.members.has(member)) this.#size++;
+    audience.members.add(member);
   }
 
   delete(member: Member): void {
@@ -39,7 +46,7 @@ export class AudienceIndex<Member extends { readonly selection: WatchSelection }
     const form = formName(selection);
     const audience = group?.audiences.get(form);
     if (group === undefined || audience === undefined) return;
-    audience.members.delete(member);
+    if (audience.members.delete(member)) this.#size--;
     if (audience.members.size === 0) group.audiences.delete(form);
     if (group.audiences.size === 0) table.delete(name);
   }
