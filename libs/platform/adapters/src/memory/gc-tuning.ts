@@ -22,6 +22,9 @@ const flagsOf: Readonly<Record<HeapMode, readonly string[]>> = {
   large: ["--heap-growing-percent=100", "--memory-reducer-favors-memory", buffersCounted],
 };
 
+/** With V8's default of 920, the optimizing compiler takes up to a third of a busy service's CPU time for minutes. */
+const inliningFlag = "--max-inlined-bytecode-size-cumulative=350";
+
 type FlagSettings = Pick<HeapDecision, "mode" | "mayGrowYoung">;
 
 /** Runs for the life of the process. Call it after startup, because changing V8 flags invalidates the compile cache. */
@@ -29,7 +32,7 @@ export function startGcTuning(): void {
   if (!isGcTuningOn()) return;
   const policy = new HeapPolicy();
   let applied: FlagSettings = { mode: "small", mayGrowYoung: true };
-  setV8Flags(flagsOf[applied.mode]);
+  setV8Flags([...flagsOf[applied.mode], inliningFlag]);
 
   const decideAfter = (elapsedMs: number): void => {
     const takeSample = startSample(elapsedMs);
