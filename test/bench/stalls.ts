@@ -10,7 +10,7 @@ import { type DataPlan, loadData, planData } from "./stalls/data.ts";
 import { type Figures, Observer } from "./stalls/observer.ts";
 import { operations } from "./stalls/operations.ts";
 import { startObserved } from "./stalls/servers.ts";
-import { barrier, checkoutHelp, type Side, sideOf, sidesWithCheckout } from "./store/sides.ts";
+import { Barrier, checkoutHelp, type Side, sideOf, sidesWithCheckout } from "./store/sides.ts";
 
 const help = `npm run bench -- stalls [FLAGS]
   --gigabytes N     the data in all (10). A tenth of it is deleted at once, and a tenth revoked
@@ -113,18 +113,24 @@ export async function stalls(args: readonly string[]): Promise<void> {
 }
 
 async function measureTogether(sides: readonly Side[], run: Run): Promise<void> {
-  const keepStep = barrier(sides.length);
+  const barrier = new Barrier(sides.length);
+  const keepStep = (): Promise<void> => barrier.arrive();
   const results = new Map<Side["name"], Results>();
-  await Promise.all(
+  const outcomes = await Promise.allSettled(
     sides.map(async (side, position) => {
       const lines: string[] = [];
       const print = (line: string): void => void lines.push(line);
       const profileTo = run.profileTo === undefined ? undefined : join(run.profileTo, side.name);
       const portBase = run.portBase + 10 * position;
-      results.set(side.name, await measure(side, { ...run, portBase, profileTo, keepStep, print }));
-      say(lines.join("\n"));
+      try {
+        results.set(side.name, await measure(side, { ...run, portBase, profileTo, keepStep, print }));
+      } finally {
+        barrier.leave();
+        say(lines.join("\n"));
+      }
     }),
   );
+  for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
   compare("checkout", results);
 }
 

@@ -40,7 +40,7 @@ export async function startObserved(
     nodeFlags: [`--import=${join(import.meta.dirname, "turn-probe.ts")}`],
     env: { KEELSON_BENCH_TURNS: turns },
   });
-  const backup = options.hasBackup ? startBackup(cluster, directory) : undefined;
+  const backup = options.hasBackup ? startBackup(cluster, options) : undefined;
   return {
     cluster,
     takeLongestTurn: () => {
@@ -61,9 +61,9 @@ export async function startObserved(
   };
 }
 
-function startBackup(cluster: BenchCluster, directory: string): ChildProcess {
+function startBackup(cluster: BenchCluster, { directory, checkout = thisCheckout }: ClusterOptions): ChildProcess {
   const endpoints = cluster.members.map(({ clientPort }) => `127.0.0.1:${clientPort}`).join(",");
-  const cli = join(thisCheckout, "services", "cli", "src", "main.ts");
+  const cli = join(checkout, "services", "cli", "src", "main.ts");
   const words = [cli, "store", "backup", "--endpoints", endpoints, "--to", join(directory, "backup")];
   const env = { ...process.env, KEELSON_BACKUP_PASSPHRASE: randomUUID() };
   const backup = spawn(process.execPath, words, { env, stdio: ["ignore", "ignore", "inherit"] });

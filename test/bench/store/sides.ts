@@ -28,17 +28,30 @@ export async function sidesWithCheckout(directory: string): Promise<readonly Sid
   return [{ name: "checkout", kind: "keelson", checkout }, sideOf("keelson")];
 }
 
-/** Returns a function that resolves for all of `parties` callers when the last one has called it, again and again. */
-export function barrier(parties: number): () => Promise<void> {
-  let waiting = 0;
-  let round = Promise.withResolvers<void>();
-  return () => {
-    const { promise, resolve: release } = round;
-    if (++waiting === parties) {
-      waiting = 0;
-      round = Promise.withResolvers<void>();
-      release();
-    }
-    return promise;
-  };
+/** Keeps sides that run at the same time in step. */
+export class Barrier {
+  #parties: number;
+  readonly #waiting: (() => void)[] = [];
+
+  constructor(parties: number) {
+    this.#parties = parties;
+  }
+
+  /** Resolves when every party has arrived. */
+  arrive(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#waiting.push(resolve);
+      this.#releaseIfComplete();
+    });
+  }
+
+  /** The others no longer wait for a party that has ended or failed. */
+  leave(): void {
+    this.#parties--;
+    this.#releaseIfComplete();
+  }
+
+  #releaseIfComplete(): void {
+    if (this.#waiting.length >= this.#parties) for (const release of this.#waiting.splice(0)) release();
+  }
 }
