@@ -19,9 +19,9 @@ export const rolloutLockWaitMs = 45_000;
 export const jobLockWaitMs = 60_000;
 /**
  * The coordinator waits this long for one machine's job. On a busy machine, a start that makes no progress times out after
- * 30 minutes, and its rollback can take as long again.
+ * 30 minutes, and its rollback can take as long again. `--min-ready` adds up to ten.
  */
-export const jobLimitMs = 65 * 60_000;
+export const jobLimitMs = 75 * 60_000;
 /** It gives up earlier on a machine that has not answered for this long. */
 export const silenceLimitMs = 20 * 60_000;
 /** A job that was interrupted, or whose order was lost, is started again. */

@@ -29,7 +29,7 @@ test("a busy machine has time for a start that times out, and for its rollback",
 });
 
 test("a job that never ends is not awaited for ever", async () => {
-  expect(await waitFor(() => "running")).toEqual(["rollout.unreachable", 65]);
+  expect(await waitFor(() => "running")).toEqual(["rollout.unreachable", 75]);
 });
 
 test("the wait ends 20 minutes after a machine's last answer", async () => {

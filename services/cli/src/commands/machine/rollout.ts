@@ -37,7 +37,7 @@ export const rolloutFlags = {
   rollback: { kind: "bool", default: false, help: "with --all: roll back the unfinished change" },
 } as const satisfies FlagSpec;
 
-/** The coordinator gives up on a machine after 20 minutes. */
+/** The coordinator's limit for one machine allows for this much. */
 const minReadyMsMax = 10 * 60_000;
 
 type Values = FlagValues<typeof rolloutFlags> & { readonly root: string; readonly "dry-run": boolean };
