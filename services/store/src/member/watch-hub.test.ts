@@ -137,7 +137,7 @@ beforeEach(() => {
 
 describe("recent revisions", () => {
   it("stay in memory only while a watcher is behind", async () => {
-    const kept = (from) => bench.hub.recent.read(from, 10)?.map(({ revision }) => revision);
+    const kept = (from: number) => bench.hub.recent.read(from, 10)?.map(({ revision }) => revision);
     const client = bench.client();
     client.create(prefix("a"));
     client.block();
