@@ -1,6 +1,6 @@
 // Proves that a cluster of the previous release, with its history and a running continuous backup, is upgraded by that
-// release's `upgrade --all` and converted to data format 4 under the ledger's traffic. It is then restored on new machines
-// to moments from before and after the upgrade.
+// release's `upgrade --all` and converted to data format 3 and back under the ledger's traffic. It is then restored on new
+// machines to moments from before and after the upgrade.
 import { join } from "node:path";
 import { productVersion } from "@keelson/base";
 import type { ClusterStatus } from "@keelson/machine";
@@ -14,7 +14,7 @@ import { buildPackage } from "../interop/vm/packages.ts";
 import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
-const previous = { commit: "f225221e", version: "0.6.0" };
+const previous = { commit: "cbf1a943", version: "0.7.0" };
 /** The version that this checkout is packaged as. */
 const nextVersion = productVersion.replace(/\d+$/, "99");
 const ledgerProgram = join(import.meta.dirname, "ledger-program.ts");
@@ -52,29 +52,35 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${previous
     return [...log.matchAll(/^\+ +color: (\w+)$/gm)].map(([, color = ""]) => color).toReversed();
   }
 
-  /** Waits until `count` machines are healthy and have the version, and returns their names. */
-  async function expectOn(version: string, count = names.length): Promise<readonly string[]> {
-    let healthy: readonly string[] = [];
+  /** Waits until all machines are healthy and have the version. */
+  async function expectOn(version: string): Promise<void> {
     const isSo = async (): Promise<boolean> => {
       const { machines } = JSON.parse((await lab.keelson("cp-1", "status", "--all", "--json")).out) as ClusterStatus;
-      healthy = machines.filter((one) => one.version === version && one.notReady.length === 0).map(({ name }) => name);
-      return healthy.length >= count;
+      return machines.filter((one) => one.version === version && one.notReady.length === 0).length === names.length;
     };
     await eventually(`healthy machines with ${version}`, isSo, 180_000);
-    return healthy;
   }
 
-  /** Writes through the API servers of `machines`, until the returned function is called. */
-  async function startLedger(namespace: string, machines: readonly string[]): Promise<() => Promise<LedgerVerdict>> {
-    await lab.kubectl(machines[0] ?? "", "create", "namespace", namespace);
-    const servers = machines.map((name) => `https://${lab.address(name)}:6443`);
+  /** Writes through all API servers, until the returned function is called. */
+  async function startLedger(namespace: string): Promise<() => Promise<LedgerVerdict>> {
+    await lab.kubectl("cp-1", "create", "namespace", namespace);
+    const servers = controlPlanes.map((name) => `https://${lab.address(name)}:6443`);
     const ledger = lab.start("cp-1", [process.execPath, ledgerProgram, adminKubeconfig, namespace, ...servers]);
-    process.stdout.write(`ledger in ${namespace}: writes through ${machines.join(", ")}\n`);
     return async () => {
       const verdict = await ledger.stop();
       process.stdout.write(`ledger in ${namespace}: ${verdict}`);
       return JSON.parse(verdict) as LedgerVerdict;
     };
+  }
+
+  /** Changes the data format of all store members. */
+  async function convert(from: number, to: number): Promise<void> {
+    await keelson("cp-1", "reconfigure", "--all", "--min-ready=3s", `--extra-args=store.data-format=${to}`);
+    await expectOn(nextVersion);
+    for (const name of controlPlanes) {
+      const { out } = await lab.run(name, ["grep", "-rh", "converting the data directory", "/var/lib/keelson/logs"]);
+      expect(out).toContain(`"from":${from},"to":${to}`);
+    }
   }
 
   beforeAll(async () => {
@@ -96,30 +102,24 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${previous
     { timeout: limitMs },
     async () => {
       await expectOn(previous.version);
-      const stopMixed = await startLedger("ledger", controlPlanes);
+      const stopUpgrading = await startLedger("ledger");
       await setColor("red");
       expect(await keelson("cp-2", "backup", "continuous", "--to", location)).toContain("timeline 1");
       await setColor("green");
 
-      const [stopUpgraded] = await Promise.all([
-        expectOn(nextVersion, 1).then((first) => startLedger("upgraded", first)),
-        keelson("cp-1", "upgrade", "--all", "--min-ready=3s", "--package", release),
-      ]);
+      await keelson("cp-1", "upgrade", "--all", "--min-ready=3s", "--package", release);
       await expectOn(nextVersion);
-      // An API server of 0.6.0 can lose or repeat a write when a member stops, so these findings are only printed.
-      expect((await stopMixed()).accepted).toBeGreaterThan(100);
+      const { accepted, findings } = await stopUpgrading();
+      expect(accepted).toBeGreaterThan(100);
+      expect.soft(findings).toEqual([]);
 
-      const stopConverted = await startLedger("converted", controlPlanes);
-      await keelson("cp-1", "reconfigure", "--all", "--min-ready=3s", "--extra-args=store.data-format=4");
-      await expectOn(nextVersion);
-      for (const name of controlPlanes) {
-        const { out } = await lab.run(name, ["grep", "-rh", "converting the data directory", "/var/lib/keelson/logs"]);
-        expect(out).toContain('"from":3,"to":4');
-      }
+      const stopConverted = await startLedger("converted");
+      await convert(4, 3);
+      await convert(3, 4);
 
       await setColor("blue");
       await setColor("black");
-      expect.soft([...(await stopUpgraded()).findings, ...(await stopConverted()).findings]).toEqual([]);
+      expect.soft((await stopConverted()).findings).toEqual([]);
       expect(ledgerAt.get("blue")).not.toBe(ledgerAt.get("green"));
       expect(await pastColors("cp-3")).toEqual(["red", "green", "blue", "black"]);
       const isShipped = async (): Promise<boolean> =>
