@@ -56,7 +56,8 @@ export function sourceOf(folder: string): string {
   mkdirSync(cache, { recursive: true });
   const draft = mkdtempSync(join(cache, "download-"));
   try {
-    const words = ["pack", "--silent", `${moduleName(folder)}@${version}`];
+    // Under `npm pack`, this npm inherits that command's destination through the environment.
+    const words = ["pack", "--silent", "--pack-destination", draft, `${moduleName(folder)}@${version}`];
     const tarball = join(draft, execFileSync("npm", words, { cwd: draft, encoding: "utf8" }).trim());
     if (`sha512-${createHash("sha512").update(readFileSync(tarball)).digest("base64")}` !== integrity)
       throw new Error(`the download of ${folder} differs from package-lock.json`);
