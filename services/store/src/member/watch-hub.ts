@@ -94,7 +94,7 @@ export class WatchHub {
     const first = this.#published + 1;
     this.#published = this.options.state.revision;
     if (this.watcherCount > 0) this.#offer(results, first);
-    // Only a watcher that is behind reads these again. Kept without need, they would be most of the old generation's garbage.
+    // Only a watcher that is behind reads these again. Kept without need, they would die in the old generation.
     if (this.synced.size === this.watcherCount) this.recent.clear();
     for (const stream of this.owingProgress) stream.answerProgress();
   }

@@ -19,6 +19,8 @@ const revisionsMax = 64;
 /** What one range reads, so that it delays other requests by only a few milliseconds. */
 const rangeKeysMax = 512;
 const rangeBytesMax = 1024 * 1024;
+/** The decoded events of a whole step would outlive young collections, which then have to copy them. */
+const pagesPerStep = 16;
 
 /** `archive` is undefined when the store has none, or the caller did not ask for it. */
 type Sources = Pick<StoreNode, "state" | "archive">;
@@ -120,8 +122,9 @@ async function storedRevisions(
 
 async function* storedFields(sources: Sources, opened: PagedRevision): AsyncGenerator<Uint8Array> {
   yield StoredRevision.encode({ revision: opened.revision, cause: opened.cause });
+  const bytesMax = sources.state.stepSize.bytes / pagesPerStep;
   for (let first = 0; first < opened.eventCount;) {
-    const page = await opened.page({ first, bytesMax: sources.state.stepSize.bytes });
+    const page = await opened.page({ first, bytesMax });
     first += page.length;
     yield StoredRevision.encode({ events: await masked(sources, page) });
   }

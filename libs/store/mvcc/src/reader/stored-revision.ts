@@ -3,7 +3,7 @@
 import { compareBytes, emptyBytes, MinHeap } from "@keelson/base";
 import { ByteReader, mvccpb } from "@keelson/wire";
 import type { KeyBounds, RevisionRecord, StoredEvent } from "../contract.ts";
-import { leaseOf, valueSpan, versionOf, wholeLengthOf, withoutValue } from "../key-value-bytes.ts";
+import { keyOf, leaseOf, valueSpan, versionOf, wholeLengthOf, withoutValue } from "../key-value-bytes.ts";
 import { decodedEventBytes, largeRevisionSteps, replacedSampleEvents } from "../limits.ts";
 import type { RecordIndex, Run } from "./record-index.ts";
 import {
@@ -209,8 +209,13 @@ export function eventOf({ type, kv, prevKvBytes }: StoredEvent): mvccpb.Event {
   };
 }
 
-export function keysOf(stored: StoredRevision): IteratorObject<KeyVersion, void> {
-  return stored.events().map(({ key, kv }) => ({ key, version: versionOf(kv) }));
+/** Unlike `events`, it does not restore the previous key-values from their differences. */
+export function* keysOf({ record, eventCount }: StoredRevision): Generator<KeyVersion, void> {
+  const cursor = new EventCursor(record);
+  for (let left = eventCount; left > 0; left--) {
+    const { kv } = cursor.advance();
+    yield { key: keyOf(kv), version: versionOf(kv) };
+  }
 }
 
 /** The size of an event's key-values with their values. */
