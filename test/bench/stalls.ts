@@ -10,7 +10,7 @@ import { type DataPlan, loadData, planData } from "./stalls/data.ts";
 import { type Figures, Observer } from "./stalls/observer.ts";
 import { operations } from "./stalls/operations.ts";
 import { startObserved } from "./stalls/servers.ts";
-import { Barrier, checkoutHelp, type Side, sideOf, sidesWithCheckout } from "./store/sides.ts";
+import { Barrier, checkoutHelp, refuseBesideCheckout, type Side, sideOf, sidesWithCheckout } from "./store/sides.ts";
 
 const help = `npm run bench -- stalls [FLAGS]
   --gigabytes N     the data in all (10). A tenth of it is deleted at once, and a tenth revoked
@@ -28,8 +28,8 @@ const help = `npm run bench -- stalls [FLAGS]
 const options = {
   gigabytes: { type: "string", default: "10" },
   keys: { type: "string" },
-  servers: { type: "string", default: "keelson,etcd" },
-  etcd: { type: "string", default: "etcd" },
+  servers: { type: "string" },
+  etcd: { type: "string" },
   checkout: { type: "string" },
   only: { type: "string" },
   "no-backup": { type: "boolean", default: false },
@@ -67,12 +67,13 @@ type Results = Map<string, Figures>;
 
 export async function stalls(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({ args: [...args], options });
+  refuseBesideCheckout(values, ["servers", "etcd"]);
   const gigabytes = Number(values.gigabytes);
   const keys = Number(values.keys ?? Math.round(gigabytes * 100_000));
   const members = Number(values.members);
   const only = values.only?.split(",");
   const chosen = operations.filter(({ name }) => only?.includes(name) ?? true);
-  const servers = values.servers.split(",");
+  const servers = (values.servers ?? "keelson,etcd").split(",");
   const kinds = servers.filter((name) => name === "keelson" || name === "etcd");
   const areKnown = kinds.length === servers.length && chosen.length === (only ?? chosen).length;
   if (
@@ -99,7 +100,7 @@ export async function stalls(args: readonly string[]): Promise<void> {
     members,
     directory: values["data-dir"],
     portBase: Number(values["port-base"]),
-    etcd: values.etcd,
+    etcd: values.etcd ?? "etcd",
     afterMs: 1_000 * Number(values.after),
     hasBackup: !values["no-backup"],
     profileTo: values.profile,
@@ -162,6 +163,7 @@ async function measureOperations({ name, kind, checkout }: Side, run: Run): Prom
   try {
     const loaded = await loadData(servers.cluster, run.data);
     const observer = await Observer.start(servers);
+    await observer.rest(run.keepStep);
     print(
       `\n| ${name} | s | CPU, s | put | get | past get | renewal | CPU of a turn | failed | elections | MB | misses |`,
     );

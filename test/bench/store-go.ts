@@ -13,7 +13,7 @@ import type { TlsFiles } from "../harness/store-members.ts";
 import { writeCertificates } from "./store/certificates.ts";
 import { type BenchCluster, type ClusterOptions, startCluster } from "./store/cluster.ts";
 import { ComparisonTable, type Figures, type Row } from "./store/comparison-table.ts";
-import { checkoutHelp, type Side, sideOf, sidesWithCheckout } from "./store/sides.ts";
+import { checkoutHelp, refuseBesideCheckout, type Side, sideOf, sidesWithCheckout } from "./store/sides.ts";
 
 const help = `npm run bench -- store-go [FLAGS]     (needs Go)
   --etcd PATH      the peer's program (etcd, from PATH)
@@ -30,7 +30,7 @@ const help = `npm run bench -- store-go [FLAGS]     (needs Go)
 `;
 
 const options = {
-  etcd: { type: "string", default: "etcd" },
+  etcd: { type: "string" },
   checkout: { type: "string" },
   only: { type: "string", default: "." },
   side: { type: "string" },
@@ -119,9 +119,11 @@ type Bench = {
 export async function storeGo(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({ args: [...args], options });
   if (values.help) return void process.stdout.write(help);
+  refuseBesideCheckout(values, ["etcd"]);
+  const { etcd = "etcd" } = values;
   const both = values.checkout === undefined ? allKinds.map(sideOf) : await sidesWithCheckout(values.checkout);
   const sides = both.filter(({ name }) => name === (values.side ?? name));
-  if (sides.length === 0) throw new RangeError(`--side must be ${allKinds.join(" or ")}`);
+  if (sides.length === 0) throw new RangeError(`--side must be ${both.map(({ name }) => name).join(" or ")}`);
   const directory = mkdtempSync(join(tmpdir(), "bench-store-go-"));
   const table = new ComparisonTable(both[0]?.name);
   try {
@@ -139,14 +141,14 @@ export async function storeGo(args: readonly string[]): Promise<void> {
       sides,
       only: new RegExp(values.only),
       table,
-      servers: { directory, portBase: Number(values["port-base"]), etcd: values.etcd, profileTo: values["cpu-prof"] },
+      servers: { directory, portBase: Number(values["port-base"]), etcd, profileTo: values["cpu-prof"] },
     };
     await measureLoads(bench);
     await measureDisk(bench);
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
-  const peer = values.checkout ?? (await run(values.etcd, ["--version"])).stdout.split("\n")[0];
+  const peer = values.checkout ?? (await run(etcd, ["--version"])).stdout.split("\n")[0];
   process.stdout.write(`${peer}\n\n${table.toString()}`);
 }
 

@@ -15,7 +15,7 @@ type Kind = (typeof kinds)[number];
 
 export type Figures = {
   readonly seconds: number;
-  /** The CPU time of all members during the operation. */
+  /** The CPU time of all members, from the start of the operation until they are at rest again. */
   readonly cpuSeconds: number;
   readonly waitMs: Readonly<Record<Kind, number>>;
   readonly turnCpuMs: number | undefined;
@@ -30,8 +30,9 @@ const leaseId = 77n;
 /** Between two requests of one kind to one member. More of them would fill two cores by themselves. */
 const pauseMs = 100;
 const callMs = 600_000;
-/** The members are at rest when together they use less than this share of a core for a second. */
+/** The members are at rest when together they use less than this share of a core in `restSecondsMin` seconds in a row. */
 const restingCpuShare = 0.2;
+const restSecondsMin = 4;
 const restSecondsMax = 30;
 
 export class Observer {
@@ -70,9 +71,6 @@ export class Observer {
    * `keepStep` waits for the other side, if that runs at the same time.
    */
   async during(operation: () => Promise<void>, afterMs: number, keepStep: () => Promise<void>): Promise<Figures> {
-    this.#isPaused = true;
-    await keepStep();
-    await this.#untilAtRest();
     await keepStep();
     this.#isPaused = false;
     const before = await this.#status();
@@ -86,20 +84,13 @@ export class Observer {
     const since = performance.now();
     await operation();
     const seconds = (performance.now() - since) / 1_000;
-    const cpu = usedCpu();
     await sleep(afterMs);
     await this.settled();
     const elections = (await this.#status()).raftTerm - before.raftTerm;
     const turnCpuMs = this.#servers.takeLongestTurn();
-    return {
-      seconds,
-      cpuSeconds: cpu,
-      waitMs: { ...this.#waitMs },
-      turnCpuMs,
-      failed: this.#failed,
-      elections,
-      memoryMb: this.#memoryMb,
-    };
+    const observed = { waitMs: { ...this.#waitMs }, failed: this.#failed, memoryMb: this.#memoryMb };
+    await this.rest(keepStep);
+    return { seconds, cpuSeconds: usedCpu(), turnCpuMs, elections, ...observed };
   }
 
   /** Resolves when the requests that are in flight now have ended. */
@@ -112,12 +103,15 @@ export class Observer {
     await Promise.all(this.#loops);
   }
 
-  /** An operation must not pay for the background work of the one before it. */
-  async #untilAtRest(): Promise<void> {
-    for (let second = 0; second < restSecondsMax; second++) {
+  /** Pauses the requests until the next operation, which must not inherit the background work of the last. */
+  async rest(keepStep: () => Promise<void>): Promise<void> {
+    this.#isPaused = true;
+    await keepStep();
+    let quietSeconds = 0;
+    for (let second = 0; second < restSecondsMax && quietSeconds < restSecondsMin; second++) {
       const usedCpu = this.#meterCpu();
       await sleep(1_000);
-      if (usedCpu() < restingCpuShare) return;
+      quietSeconds = usedCpu() < restingCpuShare ? quietSeconds + 1 : 0;
     }
   }
 

@@ -13,6 +13,13 @@ export type Side = {
 
 export const checkoutHelp = "the peer is the store of that checkout, and both sides run at the same time";
 
+/** Throws if --checkout was given together with one of the flags that select another peer. */
+export function refuseBesideCheckout(values: Readonly<Record<string, unknown>>, peerFlags: readonly string[]): void {
+  const given = peerFlags.find((name) => values[name] !== undefined);
+  if (values["checkout"] !== undefined && given !== undefined)
+    throw new RangeError(`--checkout cannot be combined with --${given}`);
+}
+
 export function sideOf(kind: ServerKind): Side {
   return { name: kind, kind };
 }
