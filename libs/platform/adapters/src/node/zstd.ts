@@ -1,5 +1,5 @@
 // The Compression port over Node's zstd: at its default level, or at level 1 for bytes that look like ciphertext.
-import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
+import { constants, zstdCompressSync, zstdDecompressSync, type ZstdOptions } from "node:zlib";
 import type { Compression } from "@keelson/ports";
 
 export function createZstd(): Compression {
@@ -7,15 +7,15 @@ export function createZstd(): Compression {
     // With the size known, zstd allocates tables that fit it and not its default window.
     compress: (bytes) => {
       const options = { pledgedSrcSize: bytes.length };
-      if (!looksRandom(bytes)) return plain(zstdCompressSync(bytes, options));
+      if (!looksRandom(bytes)) return run(zstdCompressSync, bytes, options);
       // Bytes that do not compress would otherwise come out in many small buffers, which are then joined.
-      return plain(zstdCompressSync(bytes, { ...options, params: fastest, chunkSize: bytes.length + frameSpareBytes }));
+      return run(zstdCompressSync, bytes, { ...options, params: fastest, chunkSize: bytes.length + frameSpareBytes });
     },
     decompress: (bytes, length) => {
       const chunkSize = Math.max(length + 1, constants.Z_MIN_CHUNK);
       try {
-        const result = zstdDecompressSync(bytes, { chunkSize, maxOutputLength: length + 1 });
-        return result.length === length ? plain(result) : undefined;
+        const result = run(zstdDecompressSync, bytes, { chunkSize, maxOutputLength: length + 1 });
+        return result.length === length ? result : undefined;
       } catch {
         return undefined; // not a zstd frame, or longer than `length`
       }
@@ -34,7 +34,16 @@ function looksRandom(bytes: Uint8Array): boolean {
   return high > 0.4 * sampleBytes;
 }
 
-/** Views of a Uint8Array are cheaper to make than those of a Buffer. */
-function plain(buffer: Buffer): Uint8Array {
+/** What Node returns with the option `info`. */
+type ResultWithEngine = { readonly buffer: Buffer; readonly engine: { _outBuffer?: Buffer | undefined } };
+
+/**
+ * Node makes an engine for each call, which only a full collection frees. The engine refers to its output, so without
+ * the assignment below every block would stay in memory until then, and their sum would soon force that collection.
+ */
+function run(codec: typeof zstdCompressSync, bytes: Uint8Array, options: ZstdOptions): Uint8Array {
+  const { buffer, engine } = codec(bytes, { ...options, info: true }) as unknown as ResultWithEngine;
+  engine._outBuffer = undefined;
+  // Views of a Uint8Array are cheaper to make than those of a Buffer.
   return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.length);
 }
