@@ -29,6 +29,8 @@ export type Outcome = {
   readonly summary: string;
 };
 
+export const notRun: Outcome = { verdict: "inconclusive", summary: "not run" };
+
 /** Time for a command to take its clusters down after SIGTERM. */
 const stopGraceMs = 60_000;
 const summaryCharactersMax = 120;
@@ -39,9 +41,7 @@ export async function runTier(run: TierRun): Promise<Outcome> {
   try {
     for (const args of run.commands) {
       writeSync(log, `\n$ ${run.program ?? "node"} ${args.join(" ")}\n`);
-      outcomes.push(
-        run.signal.aborted ? { verdict: "inconclusive", summary: "not run" } : await runCommand(args, log, run),
-      );
+      outcomes.push(run.signal.aborted ? notRun : await runCommand(args, log, run));
     }
   } finally {
     closeSync(log);

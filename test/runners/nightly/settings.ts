@@ -3,7 +3,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "@keelson/base";
 import { bundledEnvironment } from "../suite/bundled-programs.ts";
-import { type Outcome, runTier, type TierRun } from "./run-tier.ts";
+import { notRun, type Outcome, runTier, type TierRun } from "./run-tier.ts";
 import type { TierSettings } from "./tiers.ts";
 
 /** A part of the nightly run, or a step of the release check. */
@@ -46,6 +46,7 @@ export async function runInCheckout(
   { logs, signal, limitMs }: Pick<TierRun, "signal" | "limitMs"> & { readonly logs: string },
 ): Promise<Outcome> {
   const { name, program, commands } = tier;
+  if (signal.aborted) return notRun;
   try {
     mkdirSync(logs, { recursive: true });
     const bundled = tier.runsSources === true ? {} : await bundledEnvironment();
