@@ -1,9 +1,11 @@
 // Raft log compaction, triggered by the number of applied entries or by the log's size in memory. Entries that an
 // active follower still needs are kept, including those after a snapshot it is receiving. Otherwise that follower would
 // need one snapshot after another for as long as writes continue.
+import type { Timer } from "@keelson/ports";
 import { isDiskFull } from "./disk-space.ts";
 import {
   catchUpBytesMax,
+  compactionRetryMs,
   logBytesHeldMax,
   logBytesSoftMax,
   logBytesStep,
@@ -22,6 +24,8 @@ export class Compaction {
   #compactedAt: number;
   /** The size that triggers the next compaction. Raised while entries are kept, so that not every batch retries. */
   #pressureBytes = logBytesSoftMax;
+  /** Set while a compaction has left the log too large. No further entry may come to trigger the next one. */
+  #retry: Timer | undefined;
   #running = false;
   /** True while it waits for the state machine's next periodic commit. */
   #awaitsCommit = false;
@@ -76,8 +80,9 @@ export class Compaction {
 
   /** The entries up to `purged` are kept only for followers that are connected. */
   #start(purged = 0): void {
-    const { options, raft } = this.#member.parts;
+    const { options } = this.#member.parts;
     this.#running = true;
+    this.#retry?.cancel();
     options.scope.run("raft-compaction", async () => {
       try {
         await this.#compact(purged);
@@ -85,14 +90,27 @@ export class Compaction {
         this.#failed(error);
       } finally {
         this.#running = false;
-        this.#pressureBytes = Math.max(logBytesSoftMax, raft.view().logBytes + logBytesStep);
+        this.#planNext();
       }
+    });
+  }
+
+  /** The log may have grown during the compaction, or a follower may still need its entries. */
+  #planNext(): void {
+    const { options, raft } = this.#member.parts;
+    const { logBytes } = raft.view();
+    this.#pressureBytes = Math.max(logBytesSoftMax, logBytes + logBytesStep);
+    if (logBytes <= logBytesSoftMax || this.#stopped) return;
+    this.#retry = options.clock.after(compactionRetryMs, () => {
+      this.#pressureBytes = logBytesSoftMax;
+      this.whenDue();
     });
   }
 
   /** Starts no further compaction. One in progress stops before it changes the log. */
   stop(): void {
     this.#stopped = true;
+    this.#retry?.cancel();
     this.#abandon?.();
     this.#hurry();
   }

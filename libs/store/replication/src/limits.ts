@@ -58,8 +58,9 @@ export const slowDiskPauseMs = 30_000;
 export const logBytesSoftMax = 24 << 20;
 /** Beyond this size a compaction does not wait for the state machine's next periodic commit. */
 export const logBytesUrgent = 64 << 20;
-/** How much the log must grow before the next attempt, when a compaction by size had to keep entries. */
+/** When a compaction leaves the log too large, the next attempt follows after this growth or after this time. */
 export const logBytesStep = 8 << 20;
+export const compactionRetryMs = 1_000;
 /** Beyond this size the log is compacted even if lagging followers then need a snapshot. */
 export const logBytesHeldMax = 256 << 20;
 /** The most that a compaction keeps for followers that are not connected. One that needs more gets a snapshot. */

@@ -87,3 +87,22 @@ test.each([
   await world.converge();
   expect(world.state(lagging).snapshots).toBe(snapshots);
 });
+
+test("a log that grew during its compaction is compacted again, although no further write comes", async () => {
+  const world = newWorld();
+  await world.startAll({ walSegmentBytes: 4 << 20 });
+  const flushing = Promise.withResolvers<undefined>();
+  for (const machine of world.machines.values()) {
+    const [apply, flush] = [machine.apply.bind(machine), machine.flush.bind(machine)];
+    machine.apply = (entries) => apply(entries.map((entry) => ({ ...entry, payload: entry.payload.subarray(0, 1) })));
+    machine.flush = () => flushing.promise.then(flush);
+  }
+  for (let i = 0; i < 44; i++) await world.done(world.leader().propose(new Uint8Array(1 << 20)));
+  flushing.resolve(undefined);
+  await world.clock.advance(100);
+  const segmentsOf = async (id: bigint): Promise<number> => (await world.disk(id).list("/wal")).length;
+  const before = await Promise.all(ids.map(segmentsOf));
+  await world.clock.advance(2_000);
+  // Of the 36 MB that the first compaction has left, 20 MB are five segments.
+  for (const [i, id] of ids.entries()) expect((before[i] ?? 0) - (await segmentsOf(id))).toBeGreaterThanOrEqual(3);
+});
