@@ -1,5 +1,5 @@
 // GC tuning: samples the heap periodically and applies the decisions of heap-policy.ts to V8.
-import { performance } from "node:perf_hooks";
+import { performance, PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { optionalLibcFunction } from "../node/libc-function.ts";
 import { busySampleMs, type HeapDecision, type HeapMode, HeapPolicy, type HeapSample } from "./heap-policy.ts";
@@ -33,13 +33,22 @@ export function startGcTuning(): void {
   const policy = new HeapPolicy();
   let applied: FlagSettings = { mode: "small", mayGrowYoung: true };
   setV8Flags([...flagsOf[applied.mode], inliningFlag]);
+  const apply = (settings: FlagSettings): void => {
+    changeFlags(applied, settings);
+    applied = settings;
+  };
+
+  // After a pause, V8 shrinks the young generation just when a burst of work begins, and the next sample is seconds away.
+  new PerformanceObserver(() => {
+    if (!applied.mayGrowYoung && policy.mayGrowYoung(youngGeneration().semiSpaceBytes))
+      apply({ ...applied, mayGrowYoung: true });
+  }).observe({ entryTypes: ["gc"] });
 
   const decideAfter = (elapsedMs: number): void => {
     const takeSample = startSample(elapsedMs);
     setTimeout(() => {
       const decision = policy.decide(takeSample());
-      changeFlags(applied, decision);
-      applied = decision;
+      apply(decision);
       if (decision.shouldCollect) collectAll();
       if (decision.shouldTrimMalloc) mallocTrim()?.(0);
       decideAfter(decision.nextSampleMs);
@@ -60,8 +69,7 @@ function startSample(elapsedMs: number): () => HeapSample {
   return () => {
     const { system, user } = process.cpuUsage(cpuAtStart);
     const heap = getHeapStatistics();
-    const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
-    const youngBytes = young?.space_used_size ?? 0;
+    const { usedBytes: youngBytes, semiSpaceBytes } = youngGeneration();
     const cpuMs = (user + system) / 1_000;
     return {
       elapsedMs,
@@ -69,8 +77,14 @@ function startSample(elapsedMs: number): () => HeapSample {
       utilization: isLoadCpuTime() ? cpuMs / elapsedMs : performance.eventLoopUtilization(loopAtStart).utilization,
       oldBytes: heap.used_heap_size - youngBytes,
       totalBytes: heap.total_physical_size + bufferBytes(),
-      semiSpaceBytes: youngBytes + (young?.space_available_size ?? 0),
+      semiSpaceBytes,
       streamingCollections: takeStreamingCollections(),
     };
   };
+}
+
+function youngGeneration(): { readonly usedBytes: number; readonly semiSpaceBytes: number } {
+  const space = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
+  const usedBytes = space?.space_used_size ?? 0;
+  return { usedBytes, semiSpaceBytes: usedBytes + (space?.space_available_size ?? 0) };
 }

@@ -95,7 +95,7 @@ export class HeapPolicy {
     const isStreaming = sample.streamingCollections >= streamingCollectionsMin;
     return {
       mode: modeOf(size, { isLoadLight, isStreaming }),
-      mayGrowYoung: size === "large" || this.#mayGrowYoung(sample),
+      mayGrowYoung: size === "large" || this.mayGrowYoung(sample.semiSpaceBytes),
       // Beside a large heap, a trim would pause the process for too long.
       shouldTrimMalloc: size !== "large" && (this.#isTrimDue(sample) || shouldCollect),
       shouldCollect,
@@ -133,7 +133,7 @@ export class HeapPolicy {
    * V8 doubles the young generation whenever its size in survivors has added up, however long that took. So any steady
    * load would take it to its maximum, which pays only in a busy process.
    */
-  #mayGrowYoung({ semiSpaceBytes }: HeapSample): boolean {
+  mayGrowYoung(semiSpaceBytes: number): boolean {
     const limit = semiSpaceLimits.find(({ utilizationBelow }) => this.#meanUtilization < utilizationBelow);
     return limit === undefined || 2 * semiSpaceBytes <= limit.bytesMax;
   }
