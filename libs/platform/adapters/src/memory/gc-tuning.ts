@@ -2,8 +2,8 @@
 import { performance, PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { optionalLibcFunction } from "../node/libc-function.ts";
-import { busySampleMs, type HeapDecision, type HeapMode, HeapPolicy, type HeapSample } from "./heap-policy.ts";
-import { bufferBytes, isLoadCpuTime, takeStreamingCollections } from "./tune-program.ts";
+import { busySampleMs, type HeapLimits, type HeapMode, HeapPolicy, type HeapSample } from "./heap-policy.ts";
+import { bufferBytes, isLoadCpuTime, resetStreamingCollections, streamingCollections } from "./tune-program.ts";
 import { collectAll, isGcTuningOn, setV8Flags } from "./v8.ts";
 
 const mallocTrim = optionalLibcFunction("int malloc_trim(size_t)");
@@ -25,23 +25,20 @@ const flagsOf: Readonly<Record<HeapMode, readonly string[]>> = {
 /** With V8's default of 920, the optimizing compiler takes up to a third of a busy service's CPU time for minutes. */
 const inliningFlag = "--max-inlined-bytecode-size-cumulative=350";
 
-type FlagSettings = Pick<HeapDecision, "mode" | "mayGrowYoung">;
-
 /** Runs for the life of the process. Call it after startup, because changing V8 flags invalidates the compile cache. */
 export function startGcTuning(): void {
   if (!isGcTuningOn()) return;
   const policy = new HeapPolicy();
-  let applied: FlagSettings = { mode: "small", mayGrowYoung: true };
+  let applied: HeapLimits = { mode: "small", mayGrowYoung: true };
   setV8Flags([...flagsOf[applied.mode], inliningFlag]);
-  const apply = (settings: FlagSettings): void => {
-    changeFlags(applied, settings);
-    applied = settings;
+  const apply = (limits: HeapLimits): void => {
+    changeFlags(applied, limits);
+    applied = limits;
   };
 
-  // After a pause, V8 shrinks the young generation just when a burst of work begins, and the next sample is seconds away.
   new PerformanceObserver(() => {
-    if (!applied.mayGrowYoung && policy.mayGrowYoung(youngGeneration().semiSpaceBytes))
-      apply({ ...applied, mayGrowYoung: true });
+    const { semiSpaceBytes } = youngGeneration();
+    apply(policy.raise(applied, { semiSpaceBytes, streamingCollections: streamingCollections() }));
   }).observe({ entryTypes: ["gc"] });
 
   const decideAfter = (elapsedMs: number): void => {
@@ -57,13 +54,14 @@ export function startGcTuning(): void {
   decideAfter(busySampleMs);
 }
 
-function changeFlags(from: FlagSettings, to: FlagSettings): void {
+function changeFlags(from: HeapLimits, to: HeapLimits): void {
   if (to.mode !== from.mode) setV8Flags(flagsOf[to.mode]);
   if (to.mayGrowYoung !== from.mayGrowYoung) setV8Flags([`--semi-space-growth-factor=${to.mayGrowYoung ? 2 : 1}`]);
 }
 
 /** Starts to measure the load. Call the result after `elapsedMs`. */
 function startSample(elapsedMs: number): () => HeapSample {
+  resetStreamingCollections();
   const cpuAtStart = process.cpuUsage();
   const loopAtStart = performance.eventLoopUtilization();
   return () => {
@@ -78,7 +76,7 @@ function startSample(elapsedMs: number): () => HeapSample {
       oldBytes: heap.used_heap_size - youngBytes,
       totalBytes: heap.total_physical_size + bufferBytes(),
       semiSpaceBytes,
-      streamingCollections: takeStreamingCollections(),
+      streamingCollections: streamingCollections(),
     };
   };
 }

@@ -58,10 +58,16 @@ export type HeapSample = {
   readonly streamingCollections: number;
 };
 
-export type HeapDecision = {
+/** The part of a sample that shows the start of a burst of work. */
+export type BurstSample = Pick<HeapSample, "semiSpaceBytes" | "streamingCollections">;
+
+export type HeapLimits = {
   readonly mode: HeapMode;
   /** Whether the young generation may double. */
   readonly mayGrowYoung: boolean;
+};
+
+export type HeapDecision = HeapLimits & {
   /** Whether to force a full collection now. */
   readonly shouldCollect: boolean;
   /** Whether to return malloc's free pages to the system now. */
@@ -87,7 +93,7 @@ export class HeapPolicy {
     this.#idleMs = isIdle ? this.#idleMs + elapsedMs : 0;
     this.#meanUtilization += (utilization - this.#meanUtilization) * Math.min(1, elapsedMs / utilizationWindowMs);
 
-    const size = oldBytes < smallBytesMax ? "small" : oldBytes < largeBytesMin ? "medium" : "large";
+    const size = sizeOf(oldBytes);
     const shouldCollect = size === "small" && this.#isCollectionDue(sample);
     this.#trackLowestBytes(sample, shouldCollect);
     if (shouldCollect) this.#idleMs = 0;
@@ -95,11 +101,23 @@ export class HeapPolicy {
     const isStreaming = sample.streamingCollections >= streamingCollectionsMin;
     return {
       mode: modeOf(size, { isLoadLight, isStreaming }),
-      mayGrowYoung: size === "large" || this.mayGrowYoung(sample.semiSpaceBytes),
+      mayGrowYoung: size === "large" || this.#mayGrowYoung(sample),
       // Beside a large heap, a trim would pause the process for too long.
       shouldTrimMalloc: size !== "large" && (this.#isTrimDue(sample) || shouldCollect),
       shouldCollect,
       nextSampleMs: isIdle ? idleSampleMs : busySampleMs,
+    };
+  }
+
+  /**
+   * Raises the limits between two samples, which a burst of work cannot wait for. After a pause, V8 shrinks the young
+   * generation just when the burst begins.
+   */
+  raise({ mode, mayGrowYoung }: HeapLimits, sample: BurstSample): HeapLimits {
+    const isStreaming = sample.streamingCollections >= streamingCollectionsMin;
+    return {
+      mode: isStreaming && sizeOf(this.#lastOldBytes) === "small" ? "streaming" : mode,
+      mayGrowYoung: mayGrowYoung || this.#mayGrowYoung(sample),
     };
   }
 
@@ -133,7 +151,7 @@ export class HeapPolicy {
    * V8 doubles the young generation whenever its size in survivors has added up, however long that took. So any steady
    * load would take it to its maximum, which pays only in a busy process.
    */
-  mayGrowYoung(semiSpaceBytes: number): boolean {
+  #mayGrowYoung({ semiSpaceBytes }: BurstSample): boolean {
     const limit = semiSpaceLimits.find(({ utilizationBelow }) => this.#meanUtilization < utilizationBelow);
     return limit === undefined || 2 * semiSpaceBytes <= limit.bytesMax;
   }
@@ -148,6 +166,10 @@ export class HeapPolicy {
     this.#sinceTrim = isDue ? { elapsedMs: 0, cpuMs: 0 } : since;
     return isDue;
   }
+}
+
+function sizeOf(oldBytes: number): HeapSize {
+  return oldBytes < smallBytesMax ? "small" : oldBytes < largeBytesMin ? "medium" : "large";
 }
 
 function modeOf(size: HeapSize, load: { readonly isLoadLight: boolean; readonly isStreaming: boolean }): HeapMode {

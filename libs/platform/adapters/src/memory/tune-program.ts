@@ -33,11 +33,13 @@ export function countTraffic(bytes: number): void {
   state.buffers?.moved(bytes);
 }
 
-/** Returns the number of young collections that were forced since the last call; 0 in a program without the streaming mode. */
-export function takeStreamingCollections(): number {
-  const { streamingCollections } = state;
+/** Returns the number of young collections that were forced since the last reset; 0 in a program without the streaming mode. */
+export function streamingCollections(): number {
+  return state.streamingCollections;
+}
+
+export function resetStreamingCollections(): void {
   state.streamingCollections = 0;
-  return streamingCollections;
 }
 
 export function isLoadCpuTime(): boolean {
