@@ -34,11 +34,11 @@ function looksRandom(bytes: Uint8Array): boolean {
   return high > 0.4 * sampleBytes;
 }
 
-/** What Node returns with the option `info`. */
+/** What Node returns with the option `info`: the output, and the stream that made it. */
 type ResultWithEngine = { readonly buffer: Buffer; readonly engine: { _outBuffer?: Buffer | undefined } };
 
 /**
- * Node makes an engine for each call, which only a full collection frees. The engine refers to its output, so without
+ * Node makes a stream for each call, which only a full collection frees. That stream refers to its output, so without
  * the assignment below every block would stay in memory until then, and their sum would soon force that collection.
  */
 function run(codec: typeof zstdCompressSync, bytes: Uint8Array, options: ZstdOptions): Uint8Array {
