@@ -1,5 +1,4 @@
 // The API server as a service: store client, watch cache, HTTP, system objects.
-import { AppError, messageOf } from "@keelson/base";
 import type { HttpListener, TlsMaterial } from "@keelson/ports";
 import { createEtcdClient, type Follower } from "@keelson/feeds";
 import type { Service } from "@keelson/process";
@@ -11,6 +10,7 @@ import { repairAllocations } from "./allocation/repair-loop.ts";
 import { assemble } from "./assemble.ts";
 import { type EndpointReconciler, startEndpointReconciler } from "./bootstrap/endpoints.ts";
 import { holdIdentityLease } from "./bootstrap/identity-lease.ts";
+import { retryStartStep } from "./bootstrap/retry-start-step.ts";
 import { bootstrapSystem } from "./bootstrap/system-objects.ts";
 import { feedCache } from "./cache/feeder.ts";
 import { indexByNode } from "./cache/index-by-node.ts";
@@ -70,7 +70,7 @@ export function createApiserverService(
       const { autoSyncIntervalMs } = config.store;
       if (autoSyncIntervalMs > 0)
         world.scope.run("store members", (scope) => remote.autoSync(autoSyncIntervalMs, scope));
-      follower = await retry(world, () => feedCache(running.server, world));
+      follower = await retryStartStep(world, () => feedCache(running.server, world));
       // Otherwise the first request of a kubelet would build it in one step, to be authorized.
       await indexByNode(running.server.cache.collection("pods"), clock);
       const handler = createHandler(
@@ -85,7 +85,7 @@ export function createApiserverService(
         listeners.push(listener);
         world.telemetry.logger.log("info", "serving", { address: listener.address });
       }
-      await retry(world, () => bootstrapSystem(running.server));
+      await retryStartStep(world, () => bootstrapSystem(running.server));
       running.setBootstrapped();
       if (config.defersOpenApi !== true) warmDocuments(running.server.kinds());
       world.scope.run("store health", (scope) => storeHealth.follow(running.server.store, clock, scope));
@@ -94,7 +94,7 @@ export function createApiserverService(
       world.scope.run("flows", (scope) => runFlowControlController(running.server, scope));
       world.scope.run("quotas", (scope) => runQuotaController(running.server, scope));
       world.scope.run("definitions", (scope) => runCrdController(running.server, scope));
-      await retry(world, () => publishCas(running.server, secrets.serving));
+      await retryStartStep(world, () => publishCas(running.server, secrets.serving));
       world.scope.run("authorities", (scope) =>
         runAuthenticationConfigMapController(running.server, secrets.serving, scope),
       );
@@ -138,17 +138,4 @@ function publishComponentMetrics(server: ApiServer, tls: TlsMaterial): void {
     scope.run("component metrics", (own) => runRelay(server, { component, host, tls }, own));
   const publication = { components, ip: host.replace(/^\[|\]$/g, "") };
   scope.run("component services", (own) => runComponentServices(server, publication, own));
-}
-
-/** The store may come up after this server. */
-async function retry<T>(world: ApiserverWorld, attempt: () => Promise<T>): Promise<T> {
-  for (;;) {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (!(error instanceof AppError) || !error.retryable || world.scope.stopped) throw error;
-      world.telemetry.logger.log("warn", "waiting for the store", { cause: messageOf(error) });
-      await world.scope.sleep(250);
-    }
-  }
 }
