@@ -36,6 +36,8 @@ export class History {
   wasImported = false;
   readonly #site: Site;
   #writes = 0;
+  /** An unacknowledged write that the store went on without, after `position`. `holders` may still have it in their logs. */
+  #dropped: { readonly contents: Contents; readonly position: number; readonly holders: Set<number> } | undefined;
 
   constructor(site: Site, { name, voters, first, parent }: Beginning) {
     this.parent = parent;
@@ -57,8 +59,12 @@ export class History {
     return must(this.states.at(-1), "a history has a first state").contents;
   }
 
-  /** The last position at which the store had these contents; -1 if it never did. */
-  positionOf(contents: Contents): number {
+  /**
+   * The last position at which the store had the contents that `machine` has after a recovery; -1 if it never did. A forced
+   * member keeps its whole log, so it may also have a write that was dropped in its absence.
+   */
+  positionOf(contents: Contents, machine: number): number {
+    if (this.#dropped?.holders.has(machine) && isSame(this.#dropped.contents, contents)) return this.#dropped.position;
     return this.states.findLastIndex((state) => isSame(state.contents, contents));
   }
 
@@ -105,8 +111,9 @@ export class History {
     const { revision, contents } = await readAll(this.#site, machine);
     if (this.states.at(-1)?.revision === undefined) {
       if (isSame(contents, this.contents)) this.states[this.position] = { contents, revision };
-      else this.states.pop();
+      else this.#dropLastState();
     }
+    this.#dropped?.holders.delete(machine);
     const found = `m${machine} of ${this.name} has ${describeContents(contents)}`;
     check(isSame(contents, this.contents), "separation", `${found}, not ${describeContents(this.contents)}`);
     return revision;
@@ -142,6 +149,11 @@ export class History {
       );
       return false;
     }
+  }
+
+  #dropLastState(): void {
+    const { contents } = must(this.states.pop(), "a history has a first state");
+    this.#dropped = { contents, position: this.position, holders: new Set(this.voters) };
   }
 
   async #leaseOfLock(machine: number): Promise<bigint | undefined> {

@@ -237,7 +237,7 @@ export class Operator {
     const machine = must(voters[0], "a store has a voter");
     const { history: parent, position: known } = source;
     const first = await readAll(this.#site, machine);
-    const position = parent.positionOf(first.contents);
+    const position = parent.positionOf(first.contents, machine);
     const found = `after the recovery m${machine} has ${describeContents(first.contents)}`;
     check(position >= 0, "separation", `${found}, which ${parent.name} never had`);
     check(
@@ -250,7 +250,7 @@ export class Operator {
     if (position < parent.position - 1) this.#run.count("lost writes");
     await history.checkLease(machine);
     // A put and a delete lead back to the same contents, so the member may have stopped before them.
-    const earliest = parent.states.findIndex(({ contents }) => isSame(contents, first.contents));
+    const earliest = parent.states.findIndex(({ contents }, at) => at === position || isSame(contents, first.contents));
     const past = must(parent.states[this.#run.prng.below(earliest + 1)], "the position is in range");
     if (await history.checkPast(machine, past)) this.#run.count("past states checked");
     return position;
