@@ -19,16 +19,19 @@ export type ArchiveRun = {
 /** What the archives have yet to do after the faults; undefined when nothing. */
 export function unsettledArchives(run: ArchiveRun): string | undefined {
   const { client, core } = run;
-  for (const { name, node } of core) {
+  const voter = core.find(({ isReplica }) => !isReplica)?.name ?? "";
+  for (const { name, node, isReplica } of core) {
     const archive = node?.archive;
     const from = client.audited.get(name);
     if (archive === undefined || from !== archive.readableFrom) return `the history of ${name} has not been read`;
     if (archive.catchUp.isActive) return `${name} is still fetching history`;
     const [failure] = archive.failures.warnings;
     if (failure !== undefined) return `${name}: ${failure}`;
-    const other = client.audited.get(core[0]?.name ?? "");
-    if (run.context.options.archive === "whole" && from !== other)
-      return `the history of ${name} begins at ${from}, that of ${core[0]?.name} at ${other}`;
+    const other = client.audited.get(voter);
+    // No member fetches from a replica, so that may keep history whose other copies a fault has destroyed.
+    const hasMore = isReplica && other !== undefined && from < other;
+    if (run.context.options.archive === "whole" && from !== other && !hasMore)
+      return `the history of ${name} begins at ${from}, that of ${voter} at ${other}`;
   }
   for (const member of core) {
     const left = valueLeftOver(run, member);
