@@ -14,7 +14,7 @@ const flagsOf: Readonly<Record<HeapMode, readonly string[]>> = {
   // V8 would leave a small heap only a few megabytes of headroom, above all after an idle period.
   small: ["--heap-growing-percent=100", "--no-memory-reducer-favors-memory", buffersApart],
   // Buffers use up the headroom too, so large values would cause a full collection after every few megabytes.
-  streaming: ["--heap-growing-percent=170", "--no-memory-reducer-favors-memory", buffersApart],
+  streaming: ["--heap-growing-percent=200", "--no-memory-reducer-favors-memory", buffersApart],
   "light-load": ["--heap-growing-percent=30", "--no-memory-reducer-favors-memory", buffersApart],
   medium: ["--heap-growing-percent=50", "--memory-reducer-favors-memory", buffersApart],
   // V8 runs a full collection for every 64 MB of buffers, unless they count as growth of the heap. In a smaller heap,
