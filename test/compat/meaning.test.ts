@@ -20,7 +20,7 @@ test("every version since 0.2.0 has a record", () => {
   expect(unrecorded, "record it with: npm run compat -- --record .").toEqual([]);
 });
 
-// `npm run compat`, which `npm test` runs, also decodes the releases' data.
+// `npm run compat`, which CI runs, also decodes the releases' data.
 test.each(globSync("format-*", { cwd: import.meta.dirname }).sort())("%s means what it meant", async (format) => {
   const now = await meaningOf(join(import.meta.dirname, format));
   expect(now.length).toBeGreaterThan(50);

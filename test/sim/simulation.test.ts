@@ -1,5 +1,4 @@
-// Proves that every seed that once found a bug in the store runs without a violation, twice with the same trace. `npm test` runs
-// seeds from 1001 on (`test/run.ts`), over which every fault, operation and answer has to be produced.
+// Proves that every seed that once found a bug in the store runs without a violation, twice with the same trace.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

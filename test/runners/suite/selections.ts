@@ -14,6 +14,7 @@ const tidy: Step = { name: "tidy", args: ["--config", "test/static/tidy/vitest.c
 
 /** These suites run whole clusters in one process, or against S3. Together they take as long as all other unit tests. */
 const simulatedClusters = ["test/sim/**", "test/judges/history/**", "test/judges/backup/**", "test/plan/**"];
+const propertyTests = "**/*.prop.test.ts";
 
 const compat: Step = { name: "compat: what earlier releases offered is there", args: ["test/compat/main.ts"] };
 
@@ -25,7 +26,7 @@ export const nightlyGroups: readonly Group[] = groups.filter(({ tier }) => tier 
  * out, and each of their groups by itself.
  */
 export const selections: Readonly<Record<string, Selection>> = {
-  quick: { passes: [tidy, unit(simulatedClusters), endToEnd("quick")], programs: [compat, simulation(20)] },
+  quick: { passes: [tidy, unit([...simulatedClusters, propertyTests]), endToEnd("quick")], programs: [simulation(4)] },
   all: { passes: [tidy, unit([]), endToEnd("quick", "ci")], programs: [compat, simulation(20)] },
   slow: { passes: [endToEnd("slow")], programs: [] },
   machines: { passes: [endToEnd("machines")], programs: [] },
@@ -33,7 +34,7 @@ export const selections: Readonly<Record<string, Selection>> = {
 };
 
 function unit(leftOut: readonly string[]): Step {
-  return { name: "unit, property, datadriven", args: leftOut.map((pattern) => `--exclude=${pattern}`) };
+  return { name: "unit and integration", args: leftOut.map((pattern) => `--exclude=${pattern}`) };
 }
 
 function endToEnd(...tiers: readonly Tier[]): Step {
