@@ -7,7 +7,7 @@ import type { Meta } from "./headers.ts";
 import type { ListedFile } from "./names.ts";
 import type { ReadSegment } from "./repository.ts";
 import type { Spool } from "./spool.ts";
-import { cannotRestore, type TimelineReader } from "./timeline-reader.ts";
+import { cannotRestore, type TimelineReader, withoutRemedy } from "./timeline-reader.ts";
 import { filesOf, lastOfEachWriter, lastRevisionOf, reachFrom, segmentsWith } from "./timelines.ts";
 
 /** The header is undefined for a base of 0.5. */
@@ -129,29 +129,60 @@ export class Download {
    */
   async #requireNoFork(last: number): Promise<void> {
     const reader = this.#reader;
-    const read = (listed: ListedFile): Promise<ReadSegment | undefined> =>
-      reader.attempt(listed, async () => ({ ...(await reader.repository.readSegment(listed)), listed }));
     for (const listed of lastOfEachWriter(reader.timeline.segments.filter(({ first }) => first <= last))) {
       const revision = Math.min(listed.last, last);
       const others = segmentsWith(revision, reader.timeline.segments).filter(({ writer }) => writer !== listed.writer);
-      const own = others.length === 0 ? undefined : await read(listed);
-      if (own === undefined) continue;
-      for (const other of others) {
-        const theirs = await read(other);
-        if (theirs !== undefined && !hashesAgree(hashAt(own, revision), hashAt(theirs, revision)))
-          throw this.#forkError(listed, other);
-      }
+      if (others.length > 0) await this.#requireSamePast(listed, others, revision);
     }
   }
 
+  /** All hold `revision`. If `listed` is damaged, a later segment of its shipper is compared in its place. */
+  async #requireSamePast(listed: ListedFile, others: readonly ListedFile[], revision: number): Promise<void> {
+    const reader = this.#reader;
+    const segmentsFrom = ({ writer }: ListedFile, from: number): readonly ListedFile[] =>
+      reader.timeline.segments.filter((file) => file.writer === writer && file.last >= from);
+    const own =
+      (await this.#readFirstUsable([listed])) ?? (await this.#readFirstUsable(segmentsFrom(listed, revision)));
+    const compared = Math.max(revision, (own?.listed.first ?? 0) - 1);
+    const damage = reader.problems.get(listed.file);
+    for (const other of others) {
+      const theirs = await this.#readFirstUsable(segmentsWith(compared, segmentsFrom(other, compared)));
+      if (own !== undefined && theirs !== undefined) {
+        if (!hashesAgree(hashAt(own, compared), hashAt(theirs, compared)))
+          throw this.#forkError(own.listed, theirs.listed);
+      } else if (damage !== undefined && !reader.problems.has(other.file))
+        throw this.#possibleForkError(listed, damage, other);
+    }
+  }
+
+  async #readFirstUsable(files: readonly ListedFile[]): Promise<ReadSegment | undefined> {
+    const reader = this.#reader;
+    for (const listed of files) {
+      const segment = await reader.attempt(listed, (file) => reader.repository.readSegment(file));
+      if (segment !== undefined) return { ...segment, listed };
+    }
+    return undefined;
+  }
+
   #forkError(a: ListedFile, b: ListedFile): AppError {
-    const { repository, timeline } = this.#reader;
-    const side = ({ writer }: ListedFile): string => {
-      const end = lastRevisionOf(timeline.segments.filter((file) => file.writer.slice(1) === writer.slice(1)));
-      return `--timeline ${this.#label}/${writer.slice(1)} (up to revision ${end})`;
-    };
+    const { repository } = this.#reader;
     const text = `${repository.locate(a)} and ${repository.locate(b)} are of different pasts of the store, as when a copy of its disk was started`;
-    return new AppError("backup.ambiguous", `${text}; choose ${[...new Set([a, b].map(side))].join(" or ")}`);
+    const sides = new Set([a, b].map((file) => this.#describeSide(file)));
+    return new AppError("backup.ambiguous", `${text}; choose ${[...sides].join(" or ")}`);
+  }
+
+  /** The damaged segment may have been the only evidence of a fork, so the other one is not taken for its duplicate. */
+  #possibleForkError(damaged: ListedFile, damage: AppError, other: ListedFile): AppError {
+    const text = `${withoutRemedy(damage)}; another shipper's ${this.#reader.repository.locate(other)} may be of a different past of the store`;
+    const advice = `choose --to ${damaged.first - 1} or ${this.#describeSide(other)}, or remove the damaged file if no copy of the store's disk was started`;
+    return new AppError("backup.ambiguous", `${text}; ${advice}`);
+  }
+
+  /** The `--timeline` that selects the shipper of a file. */
+  #describeSide({ writer }: ListedFile): string {
+    const { segments } = this.#reader.timeline;
+    const end = lastRevisionOf(segments.filter((file) => file.writer.slice(1) === writer.slice(1)));
+    return `--timeline ${this.#label}/${writer.slice(1)} (up to revision ${end})`;
   }
 }
 

@@ -192,6 +192,40 @@ test("a copy of the disk that writes to the same timeline is found by a restore,
   expect((await restore(location, latest, "3")).state).toEqual(presentOf(clone));
 });
 
+test("a damaged segment does not hide that a copy of the disk wrote to the same timeline", async () => {
+  const { cluster, machine } = await shipping();
+  const { location } = cluster;
+  const clone = cluster.beside(cluster.store.copy());
+  const other = await clone.started("b");
+  await cluster.work(1, machine);
+  await clone.work(4, other);
+  const { file, first, last } = location.named("log0").findLast(({ writer }) => writer.endsWith("aaaaaaa"));
+  location.files.set(file, location.files.get(file).subarray(0, -1));
+  for (const moment of [latest, { kind: "revision", revision: last }])
+    await expect(restore(location, moment)).rejects.toThrow(
+      /is damaged.*may be of a different past.*choose --to 7 or --timeline 1\/bbbbbbb/,
+    );
+  const before = await restore(location, { kind: "revision", revision: first - 1 });
+  expect(before.state).toEqual(cluster.store.stateAt(first - 1));
+  expect((await restore(location, latest, "1/bbbbbbb")).state).toEqual(presentOf(clone));
+  location.files.delete(file);
+  expect((await restore(location)).state).toEqual(presentOf(clone));
+});
+
+test("another shipper's duplicate replaces a damaged segment if the next segment proves that they are of one past", async () => {
+  const { cluster, machine } = await shipping();
+  const { location, store } = cluster;
+  const second = await cluster.started("b");
+  await cluster.work(1, machine, second);
+  const { file, last } = location.named("log0").findLast(({ writer }) => writer.endsWith("aaaaaaa"));
+  await cluster.work(1, machine);
+  location.files.set(file, location.files.get(file).subarray(0, -1));
+  expect(await restore(location, { kind: "revision", revision: last })).toMatchObject({
+    state: store.stateAt(last),
+    warnings: [expect.stringContaining(`${file} is damaged`)],
+  });
+});
+
 test("an idle, older copy of the disk gets one timeline of its own, and the store stays in its one", async () => {
   const { cluster, machine } = await shipping();
   const copy = cluster.beside(cluster.store.copy());
