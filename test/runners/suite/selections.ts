@@ -26,7 +26,7 @@ export const nightlyGroups: readonly Group[] = groups.filter(({ tier }) => tier 
  * out, and each of their groups by itself.
  */
 export const selections: Readonly<Record<string, Selection>> = {
-  quick: { passes: [tidy, unit([...simulatedClusters, propertyTests]), endToEnd("quick")], programs: [simulation(4)] },
+  quick: { passes: [tidy, unit([...simulatedClusters, propertyTests]), endToEnd("quick")], programs: [] },
   all: { passes: [tidy, unit([]), endToEnd("quick", "ci")], programs: [compat, simulation(20)] },
   slow: { passes: [endToEnd("slow")], programs: [] },
   machines: { passes: [endToEnd("machines")], programs: [] },

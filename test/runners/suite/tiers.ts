@@ -77,7 +77,9 @@ export const groups: readonly Group[] = [
   {
     name: "tools",
     tier: "ci",
-    include: ["test/e2e/{continuous-backup,custom-resources,history,mcp,newest-node,secret-marker,trace}.test.ts"],
+    include: [
+      "test/e2e/{continuous-backup,custom-resources,history,kubectl,mcp,newest-node,secret-marker,trace}.test.ts",
+    ],
     batch: "clusters",
   },
   // Every command of etcdctl, backups, and a sample of the comparison with etcd.
@@ -87,8 +89,8 @@ export const groups: readonly Group[] = [
     include: ["test/e2e/store-{backup,etcdctl,full-ext4,operations}.test.ts", "test/parity/**/*.test.ts"],
     batch: "stores",
   },
-  // One cluster under kubectl, and the two test clusters.
-  { name: "smoke", tier: "quick", include: ["test/e2e/{envtest,kubectl,test-cluster}.test.ts"], batch: "clusters" },
+  // The two test clusters, on real processes.
+  { name: "smoke", tier: "quick", include: ["test/e2e/{envtest,test-cluster}.test.ts"], batch: "clusters" },
   // A few small processes that mostly wait.
   {
     name: "light",
