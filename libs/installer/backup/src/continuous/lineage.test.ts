@@ -2,6 +2,7 @@
 // asks where the location has more than one answer. The same situations on the real state machine are in test/judges/backup/judge.
 import { holdsPrefix } from "@keelson/wire";
 import { expect, test } from "vitest";
+import { must } from "@keelson/base";
 import { standbyPatienceMs } from "./limits.ts";
 import type { StoreLog } from "./store-log.ts";
 import { dayMs, type Machine, TestCluster } from "./testing/cluster.ts";
@@ -192,6 +193,11 @@ test("a copy of the disk that writes to the same timeline is found by a restore,
   expect((await restore(location, latest, "3")).state).toEqual(presentOf(clone));
 });
 
+function lastSegmentOfA({ location }: TestCluster) {
+  const segment = location.named("log0").findLast(({ writer }) => writer.endsWith("aaaaaaa"));
+  return must(segment, "shipper a has written a segment");
+}
+
 test("a damaged segment does not hide that a copy of the disk wrote to the same timeline", async () => {
   const { cluster, machine } = await shipping();
   const { location } = cluster;
@@ -199,9 +205,9 @@ test("a damaged segment does not hide that a copy of the disk wrote to the same 
   const other = await clone.started("b");
   await cluster.work(1, machine);
   await clone.work(4, other);
-  const { file, first, last } = location.named("log0").findLast(({ writer }) => writer.endsWith("aaaaaaa"));
-  location.files.set(file, location.files.get(file).subarray(0, -1));
-  for (const moment of [latest, { kind: "revision", revision: last }])
+  const { file, first, last } = lastSegmentOfA(cluster);
+  location.files.set(file, must(location.files.get(file), "the file exists").subarray(0, -1));
+  for (const moment of [latest, { kind: "revision", revision: last } as const])
     await expect(restore(location, moment)).rejects.toThrow(
       /is damaged.*may be of a different past.*choose --to 7 or --timeline 1\/bbbbbbb/,
     );
@@ -217,9 +223,9 @@ test("another shipper's duplicate replaces a damaged segment if the next segment
   const { location, store } = cluster;
   const second = await cluster.started("b");
   await cluster.work(1, machine, second);
-  const { file, last } = location.named("log0").findLast(({ writer }) => writer.endsWith("aaaaaaa"));
+  const { file, last } = lastSegmentOfA(cluster);
   await cluster.work(1, machine);
-  location.files.set(file, location.files.get(file).subarray(0, -1));
+  location.files.set(file, must(location.files.get(file), "the file exists").subarray(0, -1));
   expect(await restore(location, { kind: "revision", revision: last })).toMatchObject({
     state: store.stateAt(last),
     warnings: [expect.stringContaining(`${file} is damaged`)],
