@@ -9,6 +9,8 @@ const key = utf8("lineage");
 export class LineageStore {
   readonly #tables: Tables;
   #lineage: storepb.Lineage;
+  /** The IDs that `set` has replaced. They are not stored, so members of earlier releases keep the same rows. */
+  readonly formerIds: string[] = [];
 
   constructor(tables: Tables) {
     this.#tables = tables;
@@ -20,6 +22,7 @@ export class LineageStore {
   }
 
   set(lineage: storepb.Lineage): void {
+    if (this.#lineage.id !== "" && this.#lineage.id !== lineage.id) this.formerIds.push(this.#lineage.id);
     this.#lineage = lineage;
     this.#tables.settings.put(key, storepb.Lineage.encode(lineage));
   }

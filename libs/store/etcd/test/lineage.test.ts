@@ -66,3 +66,10 @@ test("the changes of another past are rejected, and those of the same are not", 
   expect(restore(file, replayLastOf(storeWith("a", "b", "a"))).revision).toBe(104);
   expect(() => restore(file, replayLastOf(storeWith("b", "a", "a")))).toThrow("do not have the hash");
 });
+
+test("the state remembers an ID that a later proposal has replaced", () => {
+  const harness = new Harness();
+  for (const id of ["first", "second", "second"])
+    harness.apply({ lineage: { ...storepb.Lineage.decode(emptyBytes), id } });
+  expect([harness.state.lineage.id, harness.state.formerLineageIds]).toEqual(["second", ["first"]]);
+});

@@ -40,8 +40,6 @@ export class Capture {
   /** Set while the stream is another store's. */
   #claim: StreamClaim | undefined;
   #isUsersStream = false;
-  /** The generation that this process created last. At a store's first start, its lineage ID may change afterwards. */
-  #created: string | undefined;
 
   constructor(options: {
     readonly source: PublisherSource;
@@ -254,10 +252,9 @@ export class Capture {
     this.#generations++;
     this.counts.generations++;
     const lineage = this.#source.lineage?.().id;
-    this.#created = `${this.#term}.${this.#generations}${lineage === undefined ? "" : `@${lineage}`}`;
     const description = describeStream({
       clusterId: this.#source.clusterId,
-      generation: this.#created,
+      generation: `${this.#term}.${this.#generations}${lineage === undefined ? "" : `@${lineage}`}`,
       base: this.#firstReadable() - 1,
     });
     const replacing = this.#begin({ kind: "replacing" }, now + 2 * this.#limits.streamCreateMs);
@@ -331,8 +328,9 @@ export class Capture {
   #awaitSilence(stream: StreamIdentity, now: number): void {
     if (this.#claim === undefined || describeStream(this.#claim.stream) !== describeStream(stream)) {
       const { id, ancestors = [] } = this.#source.lineage?.() ?? {};
-      const isRelated = [id, ...ancestors].includes(creatorOf(stream));
-      const isInherited = isRelated || this.#ownerOf(stream) === "unknown" || stream.generation === this.#created;
+      const formerIds = this.#source.formerLineageIds?.() ?? [];
+      const isRelated = [id, ...formerIds, ...ancestors].includes(creatorOf(stream));
+      const isInherited = isRelated || this.#ownerOf(stream) === "unknown";
       this.#claim = new StreamClaim(stream, { isInherited, limits: this.#limits });
     }
     if (this.#claim.isAbandoned) this.#confirm({ kind: "foreign" }, now);
