@@ -11,7 +11,7 @@ import { cniConfig } from "./cni-config.ts";
 import { CniFile } from "./cni-file.ts";
 import type { PodNetworkConfig } from "./config.ts";
 import { HostPorts } from "./host-ports.ts";
-import { hostPortsResyncMs, sandboxPollMs } from "./limits.ts";
+import { hostPortsResyncMs, resyncMs, sandboxPollMs } from "./limits.ts";
 import { PodFlows } from "./machine/flows.ts";
 import { forwardIpv4, forwardIpv6 } from "./machine/forwarding.ts";
 import { overlayBytes, removeOverlay, setOverlay } from "./machine/overlay.ts";
@@ -38,6 +38,7 @@ import { PacketFilter } from "./packet-filter.ts";
 import { wantedPeers } from "./peers.ts";
 import { PolicyView } from "./policy-view.ts";
 import { Reconciler } from "./reconciler.ts";
+import { Wakeup } from "./wakeup.ts";
 
 export type PodNetworkWorld = {
   readonly clock: Clock;
@@ -64,6 +65,7 @@ class PodNetwork implements Service {
   readonly #informers: Informers;
   readonly #nodes: Informer<Node>;
   readonly #policies: PolicyView;
+  readonly #policiesChanged: Wakeup;
   readonly #sandboxes: Sandboxes;
   readonly #flows: PodFlows;
   readonly #filters: Readonly<Record<IpFamily, PacketFilter>>;
@@ -111,7 +113,11 @@ class PodNetwork implements Service {
       if (differs(change, (node) => [node.spec, node.status, publicKeyOf(node)]))
         for (const one of this.#reconcilers()) one.wake();
     });
-    this.#policies = new PolicyView(this.#informers, () => this.#rules.wake());
+    this.#policiesChanged = new Wakeup(clock);
+    this.#policies = new PolicyView(this.#informers, () => {
+      this.#rules.wake();
+      this.#policiesChanged.wake();
+    });
     const dropped = telemetry.metrics.gauge(
       "keelson_pod_network_dropped_packets",
       "Packets dropped by NetworkPolicy (ingress, egress) or for a spoofed source address (borrowed).",
@@ -136,10 +142,7 @@ class PodNetwork implements Service {
       // Keep the previous routes and rules until the informers have synced; a partial view would break traffic.
       await this.#informers.synced();
       for (const one of this.#reconcilers()) scope.run("reconcile", () => one.run(scope));
-      while (!scope.stopped) {
-        if (this.#policies.hasPolicies && (await this.#sandboxes.refresh())) this.#rules.wake();
-        await scope.sleep(sandboxPollMs);
-      }
+      await this.#followSandboxes();
     });
     return Promise.resolve();
   }
@@ -151,6 +154,17 @@ class PodNetwork implements Service {
 
   notReady(): readonly string[] {
     return [...this.#reconcilers(), this.#hostPorts].flatMap(({ problem }) => problem ?? []);
+  }
+
+  /** Polls only while a NetworkPolicy exists, because no other rule depends on the sandboxes. */
+  async #followSandboxes(): Promise<void> {
+    const { scope } = this.#world;
+    while (!scope.stopped) {
+      if (this.#policies.hasPolicies) {
+        if (await this.#sandboxes.refresh()) this.#rules.wake();
+        await scope.sleep(sandboxPollMs);
+      } else await this.#policiesChanged.wait(scope, resyncMs);
+    }
   }
 
   async #repairCniState(): Promise<void> {
