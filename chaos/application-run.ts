@@ -1,12 +1,12 @@
-// Runs one scenario that watches an application on several machines. For each fault, clients call the application on all
-// paths at once, and the time from the fault to the last failed attempt is the recovery of that path.
+// Runs one scenario that watches an application on several machines. For each fault, clients call the application on a
+// group of paths, and the time from the fault to the last failed attempt is the recovery of that path.
 import { becomes } from "./becomes.ts";
 import { isExposed, judgePaths, type PathOutcome } from "./checkers/connections.ts";
 import { ApplicationCluster, startLimitMs } from "./cluster/application-cluster.ts";
 import type { ApplicationScenario, ApplicationStage, Outage, Recovery, Stage } from "./contract.ts";
 import type { RunOptions, RunResult } from "./result.ts";
 import { monotonicMs } from "./traffic/application/probe.ts";
-import { type PlannedProbe, planProbes, startProbes } from "./traffic/application-clients.ts";
+import { groupOf, type PathGroup, type PlannedProbe, planProbes, startProbes } from "./traffic/application-clients.ts";
 import { createWaitingStage } from "./waiting-stage.ts";
 
 /** The objective for a path whose address must move to another machine. */
@@ -15,7 +15,7 @@ const moveObjectiveMs = 5_000;
 const observationMsMax = 75_000;
 /** A program compiles its code during its first requests. With all machines on one host, that would delay the first failover. */
 const warmUpMs = 40_000;
-const warmClusters = new WeakSet<ApplicationCluster>();
+const warmPaths = new WeakMap<ApplicationCluster, ReadonlySet<PathGroup>>();
 
 export async function runApplicationScenario(scenario: ApplicationScenario, options: RunOptions): Promise<RunResult> {
   try {
@@ -76,7 +76,8 @@ async function awaitWhole(cluster: ApplicationCluster): Promise<void> {
 async function prepare(cluster: ApplicationCluster, outage: Outage): Promise<readonly PlannedProbe[]> {
   // After a move, the client may still send to the stand-in, which forwards. The next fault would then not affect it.
   await cluster.lab.runOutside(["ip", "neighbour", "flush", "all"]);
-  return planProbes(cluster, outage, { holders: await cluster.holders(), credentials: await cluster.credentials() });
+  const surroundings = { holders: await cluster.holders(), credentials: await cluster.credentials() };
+  return planProbes(cluster, outage, surroundings).filter((probe) => groupOf(probe) === outage.paths);
 }
 
 async function observe(
@@ -86,8 +87,9 @@ async function observe(
 ): Promise<readonly PathOutcome[] | undefined> {
   const { records, stop } = startProbes(cluster, planned);
   try {
-    if (!warmClusters.has(cluster)) await sleep(warmUpMs);
-    warmClusters.add(cluster);
+    const warm = warmPaths.get(cluster) ?? new Set();
+    if (!warm.has(outage.paths)) await sleep(warmUpMs);
+    warmPaths.set(cluster, new Set([...warm, outage.paths]));
     if (!(await becomes(() => Promise.resolve(records.every(isExposed)), startLimitMs))) {
       const unexposed = records.filter((one) => !isExposed(one));
       const told = unexposed.map(({ path, attempts }) => `${path} (${JSON.stringify(attempts.at(-1))})`);

@@ -10,7 +10,7 @@ import type { NodesCluster } from "./cluster/nodes-cluster.ts";
 import type { StoreCluster, StoreClusterOptions } from "./cluster/store-cluster.ts";
 import type { WholeCluster } from "./cluster/whole-cluster.ts";
 import type { ApiCaller } from "./traffic/api-caller.ts";
-import type { Separation } from "./traffic/application-clients.ts";
+import type { PathGroup, Separation } from "./traffic/application-clients.ts";
 import type { FeedWriter } from "./traffic/feed-writer.ts";
 import type { StoreAccess } from "./traffic/history.ts";
 import type { ObjectLoad, ObjectTraffic } from "./traffic/objects.ts";
@@ -88,6 +88,8 @@ export type Outage = Separation & {
   readonly end: () => Promise<void>;
   /** The fault lasts at least this long, and then until every path has recovered. */
   readonly observeMsMin: number;
+  /** The paths that are probed during the fault. */
+  readonly paths: PathGroup;
 };
 
 export type ApplicationStage = Stage & {

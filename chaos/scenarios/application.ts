@@ -4,6 +4,7 @@ import { becomes } from "../becomes.ts";
 import { type ApplicationCluster, floatingIp, startLimitMs } from "../cluster/application-cluster.ts";
 import type { ApplicationScenario, ApplicationStage, Outage } from "../contract.ts";
 import { dropBetween, repairNetwork } from "../faults/machine-network.ts";
+import { type PathGroup, pathGroupsOf } from "../traffic/application-clients.ts";
 
 const workers = ["worker-1", "worker-2"] as const;
 const machines = ["cp-1", "cp-2", "cp-3", ...workers];
@@ -15,25 +16,29 @@ const machines = ["cp-1", "cp-2", "cp-3", ...workers];
 const observeMsMin = { first: 60_000, later: 4_000 } as const;
 /** How long a machine that reboots is off. */
 const offMs = 8_000;
-const roundMs = 20_000;
+const roundMs = 40_000;
 
-type Fault = Omit<Outage, "observeMsMin">;
+type Fault = Omit<Outage, "observeMsMin" | "paths">;
 
-/** Measures the fault that `next` returns for each round. */
+/** Measures the fault that `next` returns for each round, once for each group of paths. */
 function repeated(next: (cluster: ApplicationCluster, round: number) => Fault | Promise<Fault>) {
   return async ({ cluster, measure, timeFor }: ApplicationStage): Promise<void> => {
     const seen = new Set<string>();
-    const tryRound = async (round: number): Promise<boolean> => {
+    const tryRound = async (round: number, paths: PathGroup): Promise<boolean> => {
       const fault = await next(cluster, round);
-      const observeMs = seen.has(fault.kind) ? observeMsMin.later : observeMsMin.first;
-      const isMeasured = await measure({ ...fault, observeMsMin: observeMs });
-      if (isMeasured) seen.add(fault.kind);
+      const key = `${fault.kind} ${paths}`;
+      const observeMs = seen.has(key) ? observeMsMin.later : observeMsMin.first;
+      const label = `${fault.label}, for the ${paths} paths`;
+      const isMeasured = await measure({ ...fault, label, paths, observeMsMin: observeMs });
+      if (isMeasured) seen.add(key);
       return isMeasured;
     };
     let round = 0;
     do {
       const own = round++;
-      if (!(await becomes(() => tryRound(own), startLimitMs))) throw new Error("the cluster does not hold still");
+      for (const paths of pathGroupsOf(cluster))
+        if (!(await becomes(() => tryRound(own, paths), startLimitMs)))
+          throw new Error("the cluster does not hold still");
     } while (timeFor(roundMs));
   };
 }
@@ -108,12 +113,15 @@ function partition(ways: "one-way" | "two-way", pair: readonly [string, string] 
   };
 }
 
-type Case = Pick<ApplicationScenario, "name" | "fault" | "run"> & Partial<Pick<ApplicationScenario, "machines">>;
+type Case = Pick<ApplicationScenario, "name" | "fault" | "run"> &
+  Partial<Pick<ApplicationScenario, "machines" | "seconds">>;
 
 const cases: readonly Case[] = [
   {
     name: "application-power-cuts",
     fault: "a worker, and the control plane that leads the store and holds the floating IP, lose power in turn",
+    // The first rounds of both kinds take this long.
+    seconds: 480,
     run: repeated(cutInTurn),
   },
   {
@@ -142,10 +150,10 @@ const cases: readonly Case[] = [
 
 export const applicationScenarios: readonly ApplicationScenario[] = cases.map((each) => ({
   machines,
+  seconds: 240,
   ...each,
   starts: "application",
   invariant: "every way to the application recovers while the fault lasts",
   objectiveMs: 3_000,
   objective: "from the fault to the last failed new connection, on each path; 5 s where an address must move",
-  seconds: 240,
 }));

@@ -24,6 +24,22 @@ export type PlannedProbe = Omit<ProbeRecord, "attempts"> & {
   readonly moves: boolean;
 };
 
+/**
+ * All probes at once take as much CPU time as the five machines themselves, and the machines then lack it for their
+ * failover. So a fault is injected once for each group of paths: those that the kernel forwards, and those through the
+ * ingress or an API server.
+ */
+export type PathGroup = "forwarded" | "proxied";
+
+/** Under default-deny only pods can call the application, and they use no proxy. */
+export function pathGroupsOf({ isDefaultDeny }: ApplicationCluster): readonly PathGroup[] {
+  return isDefaultDeny ? ["forwarded"] : ["forwarded", "proxied"];
+}
+
+export function groupOf({ call, path }: PlannedProbe): PathGroup {
+  return call.kind === "api" || /^(Ingress|Gateway)/.test(path) ? "proxied" : "forwarded";
+}
+
 type Surroundings = { readonly holders: ReadonlyMap<string, string>; readonly credentials: Credentials };
 
 /** A probe for every way to the application that the fault can affect, and that does not begin on the lost machine. */
@@ -108,10 +124,10 @@ export function planHeldConnections({ machines }: ApplicationCluster): readonly 
  * The probes share the host's CPUs with the cluster. A load-balanced call meets the lost pod once in five attempts, so it is
  * made more often than one that meets the fault every time.
  */
-function periodMsOf({ call, path, moves }: PlannedProbe): number {
+function periodMsOf(probe: PlannedProbe): number {
+  const { call, moves } = probe;
   if (moves || call.kind === "affinity" || call.kind === "udp-flow") return call.kind === "api" ? 200 : 100;
-  const passesProcess = call.kind === "api" || /^(Ingress|Gateway)/.test(path);
-  return passesProcess ? 70 : 50;
+  return groupOf(probe) === "proxied" ? 70 : 50;
 }
 
 export type RunningProbes = {
