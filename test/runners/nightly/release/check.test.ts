@@ -44,6 +44,11 @@ test("after a fix, CI and the steps that did not pass run again", async () => {
   expect(second.passed).toEqual({ ci: "b", seeds: "b", chaos: "b", parity: "a" });
 });
 
+test("without a fix, only the steps that did not pass run again", async () => {
+  const first = await check("a", { chaos: "inconclusive" });
+  expect(await check("a", {}, first.passed)).toMatchObject({ verdict: "pass", ran: ["chaos"] });
+});
+
 test("a fix that breaks CI fails the check", async () => {
   const first = await check("a", { seeds: "fail" });
   const second = await check("b", { ci: "fail" }, first.passed);

@@ -22,7 +22,7 @@ export async function checkRelease<Step extends { readonly name: string }>(
   check: ReleaseCheck<Step>,
 ): Promise<Verdict> {
   const passed: Record<string, string> = { ...check.passedBefore };
-  delete passed[ciStep];
+  if (passed[ciStep] !== check.commit) delete passed[ciStep];
   const verdicts: Verdict[] = [];
   check.save(passed);
   for (const step of check.steps) {

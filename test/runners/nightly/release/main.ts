@@ -19,7 +19,11 @@ const commandMinutesMax = 60;
 const flags = {
   seed: seedFlag,
   logs: logsFlag,
-  resume: { kind: "bool", default: false, help: "after a fix: run CI, and the steps that the last check did not pass" },
+  resume: {
+    kind: "bool",
+    default: false,
+    help: "run the steps that the last check did not pass, and after a fix also CI",
+  },
   "dry-run": { kind: "bool", default: false, help: "print the steps and their commands" },
 } as const satisfies FlagSpec;
 
@@ -64,7 +68,7 @@ async function main(argv: readonly string[]): Promise<number> {
     nowMs: () => performance.now(),
     say,
   });
-  if (verdict !== "pass") say("After a fix: npm run release -- --resume");
+  if (verdict !== "pass") say("To repeat what did not pass: npm run release -- --resume");
   const took = minutesOf(performance.now() - startedMs);
   say(`release check of ${commit.slice(0, 8)}, in ${took} minutes: ${verdict.toUpperCase()}`);
   return exitCodes[verdict];

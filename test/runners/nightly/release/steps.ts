@@ -8,7 +8,7 @@ export type ReleaseStep = TierSettings & {
   readonly commands: (run: { readonly seed: number; readonly scratch: string }) => readonly (readonly string[])[];
 };
 
-/** This step also runs when a check is resumed, because the fix that came before may have broken anything. */
+/** This step runs again when a check is resumed on another commit, because the fix may have broken anything. */
 export const ciStep = "ci";
 
 const chaosScenarios = [
