@@ -162,7 +162,7 @@ export const nightlyParts: readonly NightlyPart[] = [
     },
     {
       name: "chaos-application",
-      minutes: 30,
+      minutes: 35,
       summary: "an application's clients during power cuts, partitions, reboots and overload",
       commands: ({ seed }) => chaosScenarios("application", seed),
     },
@@ -170,7 +170,7 @@ export const nightlyParts: readonly NightlyPart[] = [
   ...tier("application", [
     {
       name: "application-networks",
-      minutes: 40,
+      minutes: 44,
       summary: "an application's clients with iptables and VXLAN, and under default-deny",
       commands: () => [
         [
