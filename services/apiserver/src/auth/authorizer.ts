@@ -126,17 +126,33 @@ function decideBy(
 
 const rbacResources = ["clusterrolebindings", "rolebindings", "clusterroles", "roles"] as const;
 
+type RbacDecisions = {
+  /** The collections of roles and bindings, and their revisions. */
+  readonly of: readonly unknown[];
+  readonly answers: DecisionCache<Decision>;
+  /** The requests that one binding allows share a decision, because its reason would be most of the cache's memory. */
+  readonly byReason: Map<string, Decision>;
+};
+
 /** Decisions are cached until a role or a binding changes. */
 function createRbac(cache: WatchCache, source: RbacSource): (attributes: Attributes) => Decision {
-  let known: { readonly of: readonly unknown[]; readonly answers: DecisionCache<Decision> } | undefined;
-  const answersOfNow = (): DecisionCache<Decision> => {
+  let known: RbacDecisions | undefined;
+  const decisionsOfNow = (): RbacDecisions => {
     const of = rbacResources.flatMap((name) => [cache.collection(name), cache.collection(name).lastRevision]);
     if (known === undefined || !of.every((value, i) => value === known?.of[i]))
-      known = { of, answers: new DecisionCache() };
-    return known.answers;
+      known = { of, answers: new DecisionCache(), byReason: new Map() };
+    return known;
   };
-  return (attributes) =>
-    answersOfNow().about(attributes, () => rbacAuthorizeAny(attributes, source)) ?? rbacAuthorize(attributes, source);
+  return (attributes) => {
+    const { answers, byReason } = decisionsOfNow();
+    const decideForAnyName = (): Decision | undefined => {
+      const decision = rbacAuthorizeAny(attributes, source);
+      if (decision?.allowed !== true) return decision;
+      if (!byReason.has(decision.reason)) byReason.set(decision.reason, decision);
+      return byReason.get(decision.reason);
+    };
+    return answers.about(attributes, decideForAnyName) ?? rbacAuthorize(attributes, source);
+  };
 }
 
 function createRbacSource(cache: WatchCache): RbacSource {
