@@ -26,7 +26,7 @@ export type PlannedProbe = Omit<ProbeRecord, "attempts"> & {
 
 /**
  * All probes at once take as much CPU time as the five machines themselves, and the machines then lack it for their
- * failover. So a fault is injected once for each group of paths: those that the kernel forwards, and those through the
+ * failover. So a fault is injected once for each group of paths: those of Services and DNS, and those through the
  * ingress or an API server.
  */
 export type PathGroup = "forwarded" | "proxied";
