@@ -173,6 +173,31 @@ test.each(["wrote before the copy shipped", "wrote after that", "was idle"])(
   },
 );
 
+test.each(["before", "after"])(
+  "an idle parent notices a drill that reuses a removed timeline's number, with maintenance %s the drill",
+  async (maintenance) => {
+    const { cluster, machine } = await shipping();
+    const { location } = cluster;
+    const idle = async (): Promise<void> => {
+      for (let i = 0; i < 4; i++) await cluster.tick(machine);
+    };
+    await (await drillOf(cluster)).started("b");
+    await idle();
+    for (const file of location.files.keys()) if (file.startsWith("keelson-t0002-")) location.files.delete(file);
+
+    if (maintenance === "before") await machine.maintenance.run();
+    await (await drillOf(cluster)).started("c");
+    if (maintenance === "after") await machine.maintenance.run();
+    await idle();
+    await expect(restore(location)).rejects.toThrow(/choose --timeline 1 .* or --timeline 2 /);
+
+    const metas = location.named("meta").length;
+    await machine.maintenance.run();
+    await idle();
+    expect(location.named("meta")).toHaveLength(metas);
+  },
+);
+
 test("a copy of the disk that writes to the same timeline is found by a restore, and by both shippers", async () => {
   const { cluster, machine } = await shipping();
   const { location } = cluster;

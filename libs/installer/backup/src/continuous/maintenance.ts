@@ -58,6 +58,7 @@ export class Maintenance {
     // Nothing is merged or removed in a timeline that another store writes to.
     if (await this.#isForked(timeline, position)) return this.#shipper.leaveFork(position);
     const known = await this.#survey(files, position);
+    this.#shipper.noteTimelines(known);
     // Retention comes first: it may be what frees the space for the rest.
     if ((reachOf(timeline) ?? 0) >= position.revision) await this.#expire(known, position);
     const hasTakenBase = await this.#ensureBase(timeline, position);

@@ -6,13 +6,14 @@ import { holdsPrefix, type mvccpb, type storepb } from "@keelson/wire";
 import { askStore, confirmedBy, pastIn } from "./continuity.ts";
 import type { SegmentProof } from "./headers.ts";
 import { clockJumpMs, heartbeatDelayMs, lookAroundMs, readBytesMax, standbyPatienceMs } from "./limits.ts";
-import { progressOf } from "./lineage.ts";
+import { type KnownTimeline, progressOf, storeIdOf } from "./lineage.ts";
 import { MetaWriter, type MetaWriterOptions } from "./meta-writer.ts";
-import { afterNamesOf, namePrefix, type TimelineId, withFile } from "./names.ts";
+import { afterNamesOf, namePrefix, type TimelineId, timelineKey, withFile } from "./names.ts";
 import { encodePart } from "./parts.ts";
 import { type Position, resume, type Resumption } from "./resume.ts";
 import { type RevisionTime, ObservedTimes } from "./observed-times.ts";
 import { Standby } from "./standby.ts";
+import { isStray } from "./timelines.ts";
 
 export type ShipperOptions = MetaWriterOptions & {
   /** Seven random hexadecimal digits. */
@@ -57,6 +58,8 @@ export class Shipper {
   #forked: TimelineId | undefined;
   /** The last timeline that is known to be at the location, and when the shipper last looked for a later one. */
   #lookedAround: { readonly last: TimelineId; readonly atMs: number } | undefined;
+  /** The later timelines that were at the location when the shipper resumed, from `laterTimelines`. */
+  #laterAtResume = "";
   /** Since when a standby has seen a timeline end at this revision, without being able to continue it. */
   #waiting: { readonly revision: number; readonly sinceMs: number } | undefined;
   /** Whether a restore can reach the position. */
@@ -105,6 +108,17 @@ export class Shipper {
   leaveFork(timeline: TimelineId): void {
     this.#forked = timeline;
     this.forgetPosition();
+  }
+
+  /**
+   * Takes the timelines of a full listing. When a later timeline is removed, a new one can reuse its number, and
+   * `#lookAround` would skip that one. So after any change, it searches from the shipper's own timeline again.
+   */
+  noteTimelines(timelines: readonly KnownTimeline[]): void {
+    const position = this.#position;
+    if (position === undefined || this.#lookedAround === undefined) return;
+    if (laterTimelines(timelines, position) !== this.#laterAtResume)
+      this.#lookedAround = { ...this.#lookedAround, last: position };
   }
 
   /**
@@ -192,6 +206,7 @@ export class Shipper {
     this.#announce(resumption);
     const last = found.findLast(({ timeline }) => timeline >= position.timeline) ?? position;
     this.#lookedAround = { last, atMs: clock.monoMs() };
+    this.#laterAtResume = laterTimelines(found, position);
     this.#expectsFiles = true;
     this.#forked = undefined;
     this.#position = position;
@@ -298,6 +313,12 @@ export class Shipper {
     await this.metas.write(position, { writer: this.writer, timeMs }, gapAfter);
     this.#isTakeover = false;
   }
+}
+
+/** Identifies the timelines after `own` and their stores, as text to compare. */
+function laterTimelines(all: readonly KnownTimeline[], own: TimelineId): string {
+  const later = all.filter((other) => other.timeline > own.timeline && !isStray(other, all));
+  return later.map((other) => `${timelineKey(other)}/${storeIdOf(other)}`).join(" ");
 }
 
 /** A member of 0.5 can prove nothing about a revision at which a restore began. Its segments carry no proof either. */
