@@ -38,7 +38,7 @@ export function startGcTuning(): void {
 
   new PerformanceObserver(() => {
     const { semiSpaceBytes } = youngGeneration();
-    apply(policy.raise(applied, { semiSpaceBytes, streamingCollections: streamingCollections() }));
+    apply(policy.afterCollection(applied, { semiSpaceBytes, streamingCollections: streamingCollections() }));
   }).observe({ entryTypes: ["gc"] });
 
   const decideAfter = (elapsedMs: number): void => {

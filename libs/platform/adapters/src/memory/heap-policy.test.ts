@@ -108,15 +108,15 @@ test.for([
   expect(modes.slice(40)).toEqual(Array(20).fill(isLight));
 });
 
-test("between two samples, a burst raises the limits and nothing lowers them", () => {
+test("between two samples, a burst raises the limits, and the young generation stops at its own", () => {
   const policy = new HeapPolicy();
   policy.decide(idle(25));
   const tight = { mode: "light-load", mayGrowYoung: false } as const;
   const calm = { semiSpaceBytes: 4 * mb, streamingCollections: 3 };
-  expect(policy.raise(tight, calm)).toEqual(tight);
-  const raised = policy.raise(tight, { semiSpaceBytes: mb, streamingCollections: 4 });
+  expect(policy.afterCollection(tight, calm)).toEqual(tight);
+  const raised = policy.afterCollection(tight, { semiSpaceBytes: mb, streamingCollections: 4 });
   expect(raised).toEqual({ mode: "streaming", mayGrowYoung: true });
-  expect(policy.raise(raised, calm)).toEqual(raised);
+  expect(policy.afterCollection(raised, calm)).toEqual({ mode: "streaming", mayGrowYoung: false });
   policy.decide(idle(150, 100));
-  expect(policy.raise(tight, { ...calm, streamingCollections: 4 })).toEqual(tight);
+  expect(policy.afterCollection(tight, { ...calm, streamingCollections: 4 })).toEqual(tight);
 });

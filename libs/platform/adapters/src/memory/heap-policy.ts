@@ -101,7 +101,7 @@ export class HeapPolicy {
     const isStreaming = sample.streamingCollections >= streamingCollectionsMin;
     return {
       mode: modeOf(size, { isLoadLight, isStreaming }),
-      mayGrowYoung: size === "large" || this.#mayGrowYoung(sample),
+      mayGrowYoung: this.#mayGrowYoung(sample),
       // Beside a large heap, a trim would pause the process for too long.
       shouldTrimMalloc: size !== "large" && (this.#isTrimDue(sample) || shouldCollect),
       shouldCollect,
@@ -110,14 +110,14 @@ export class HeapPolicy {
   }
 
   /**
-   * Raises the limits between two samples, which a burst of work cannot wait for. After a pause, V8 shrinks the young
-   * generation just when the burst begins.
+   * Updates the limits between two samples. Any collection may resize the young generation: V8 shrinks it when a burst of
+   * work begins after a pause, and can then double it several times before the next sample.
    */
-  raise({ mode, mayGrowYoung }: HeapLimits, sample: BurstSample): HeapLimits {
+  afterCollection({ mode }: HeapLimits, sample: BurstSample): HeapLimits {
     const isStreaming = sample.streamingCollections >= streamingCollectionsMin;
     return {
       mode: isStreaming && sizeOf(this.#lastOldBytes) === "small" ? "streaming" : mode,
-      mayGrowYoung: mayGrowYoung || this.#mayGrowYoung(sample),
+      mayGrowYoung: this.#mayGrowYoung(sample),
     };
   }
 
@@ -152,6 +152,7 @@ export class HeapPolicy {
    * load would take it to its maximum, which pays only in a busy process.
    */
   #mayGrowYoung({ semiSpaceBytes }: BurstSample): boolean {
+    if (sizeOf(this.#lastOldBytes) === "large") return true;
     const limit = semiSpaceLimits.find(({ utilizationBelow }) => this.#meanUtilization < utilizationBelow);
     return limit === undefined || 2 * semiSpaceBytes <= limit.bytesMax;
   }
