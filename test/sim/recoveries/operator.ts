@@ -18,6 +18,8 @@ export class Operator {
   readonly #deployment: Deployment;
   readonly #site: Site;
   readonly #run: Run;
+  /** The snapshot and the flags of each history that began with a restore. */
+  readonly #restores = new Map<History, string>();
 
   constructor(deployment: Deployment) {
     this.#deployment = deployment;
@@ -215,6 +217,7 @@ export class Operator {
     }
     this.#run.count(kind);
     await this.#adopt(restored, backup);
+    this.#restores.set(deployment.current, JSON.stringify({ snapshot, cluster, bumpRevision }));
     if (restored.length < cluster.length) await this.#meetAndRemove(3);
   }
 
@@ -226,10 +229,24 @@ export class Operator {
       this.#run.count("a member was not restored");
       deployment.start(machine);
       await sleep(this.#site, meetingMs);
+      if (this.#restores.get(deployment.member(machine).history) === this.#restores.get(deployment.current))
+        await this.#restartWithout(machine);
       deployment.checkNoCrash();
       await this.#site.powerOff(machine);
     }
     await deployment.removeMember(machine);
+  }
+
+  /** A member of an identical restore has the same cluster ID, and stops its peers. Their advice must lose nothing. */
+  async #restartWithout(oldMachine: number): Promise<void> {
+    const { voters } = this.#deployment.current;
+    await this.#site.powerOff(oldMachine);
+    for (const machine of voters) {
+      if (this.#site.failureOf(machine)?.message.includes("stop each member that was not restored") !== true) continue;
+      this.#run.count("followed the advice of raft.data-lost");
+      await this.#restart(machine);
+    }
+    for (const machine of voters) await this.#deployment.checkMember(machine);
   }
 
   /** Checks the result of a recovery from `source`, and makes it the current history. Resolves with its position there. */

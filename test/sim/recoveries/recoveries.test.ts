@@ -15,6 +15,12 @@ test("no sequence of disasters and recoveries breaks a guarantee", { timeout: 30
   expect([...seen]).toEqual(expect.arrayContaining([...kinds, "lost writes", "feed reset: restore"]));
 });
 
+test("members that an earlier restore of their snapshot has stopped keep their data", async () => {
+  const { violations, counts } = await runRecoverySeed(159_536_623, { narrowed: {} });
+  expect(violations).toEqual([]);
+  expect([...counts.keys()]).toContain("followed the advice of raft.data-lost");
+});
+
 test("a seed always gives the same run", { timeout: 300_000 }, async () => {
   const traceOf = async (): Promise<number> =>
     (await runRecoverySeed(1, { narrowed: { subject: "import" } })).traceHash;

@@ -99,5 +99,9 @@ export class MembershipGuard {
 function dataLost(id: MemberId): AppError {
   const name = hexId(id);
   const what = `data directory lost: the cluster has recorded a different data directory for member ${name}`;
-  return new AppError("raft.data-lost", `${what}; remove and add this member, then start it with an empty directory`);
+  const remedy = "remove and add this member, then start it with an empty directory";
+  // Two restores of one snapshot with the same flags have the same IDs, so no member can tell which one is current.
+  const afterRestore =
+    "If you have restored a majority of the members, keep their data instead: stop each member that was not restored with them, and start this one again";
+  return new AppError("raft.data-lost", `${what}; ${remedy}. ${afterRestore}`);
 }
