@@ -10,7 +10,7 @@ export async function readFile(disk: Disk, path: string): Promise<string | undef
   try {
     const file = await disk.open(path);
     try {
-      return text(await file.read(0, fileBytesMax));
+      return text(await file.read(0, Math.min(await file.size(), fileBytesMax)));
     } finally {
       await file.close();
     }
