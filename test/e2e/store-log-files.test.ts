@@ -153,6 +153,10 @@ const snapshotFlags = { "snapshot-count": "20", "snapshot-catchup-entries": "5" 
 
 /** Writes until the leader's log no longer reaches back to a member that is down. */
 async function outrun(store: StoreProcesses, member: number): Promise<void> {
+  // The leader keeps a member's entries until that member has been silent for an election timeout.
+  const metrics = await (await fetch(`http://${store.endpoint(member)}/metrics`)).text();
+  const seconds = must(/^keelson_raft_election_timeout_seconds (\S+)/m.exec(metrics)?.[1], "the metric exists");
+  await sleep(2 * Number(seconds) * 1_000);
   for (let i = 0; i < 90; i++) {
     const { header } = await retried(() => store.channel(member).unary(KV.Put, { key: utf8("filler") }));
     // Only a flush lets the leader shorten its log at once.
