@@ -3,8 +3,9 @@
 import { spawn } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { must } from "@keelson/base";
+import { must, utf8 } from "@keelson/base";
 import { connect, type StoreClient } from "@keelson/client";
+import { etcdserverpb } from "@keelson/wire";
 import { expect, onTestFinished, test } from "vitest";
 import { endProcess } from "../harness/end-process.ts";
 import { freePorts } from "../harness/free-ports.ts";
@@ -67,6 +68,16 @@ function workloads(store: StoreClient): Record<string, (round: number) => Promis
   };
 }
 
+/** Tells whether a failure is a member's or the proxy's: how each member answers a direct read, and the end of its log. */
+async function describeMembers(members: StoreProcesses): Promise<string> {
+  const descriptions = [1, 2, 3].map(async (member) => {
+    const read = members.channel(member).unary(etcdserverpb.KV.Range, { key: utf8("ready") }, { timeoutMs: 2_000 });
+    const log = members.logOf(member).split("\n").slice(-10).join("\n");
+    return `m${member} without the proxy: ${await read.then(() => "serves", String)}\n${log}`;
+  });
+  return (await Promise.all(descriptions)).join("\n");
+}
+
 for (const name of ["haproxy", "nginx"] as const) {
   test.skipIf(!onPath(name))(`${losses} lost members behind ${name}`, { timeout: 900_000 }, async () => {
     const members = await StoreProcesses.start();
@@ -85,9 +96,13 @@ for (const name of ["haproxy", "nginx"] as const) {
     })().catch((error: unknown) => failures.push(`watch: ${String(error)}`));
     const stop = new AbortController();
     const rounds = new Map<string, number>();
+    let atFirstFailure: Promise<string> | undefined;
     const loops = Object.entries(workloads(store)).map(async ([workload, run]) => {
       for (let round = 1; !stop.signal.aborted; round++) {
-        await run(round).catch((error: unknown) => failures.push(`${workload}: ${String(error)}`));
+        await run(round).catch((error: unknown) => {
+          failures.push(`${new Date().toISOString()} ${workload}: ${String(error)}`);
+          atFirstFailure ??= describeMembers(members);
+        });
         rounds.set(workload, round);
         await sleep(10);
       }
@@ -114,7 +129,7 @@ for (const name of ["haproxy", "nginx"] as const) {
     stop.abort();
     await Promise.all(loops);
 
-    expect(failures).toEqual([]);
+    expect(failures, await atFirstFailure).toEqual([]);
     for (const { signal, guard } of [held, shared]) {
       expect(signal.reason).toBeUndefined();
       await store.put("still held", "", { guard });
