@@ -101,7 +101,7 @@ export class HeapPolicy {
     const isStreaming = sample.streamingCollections >= streamingCollectionsMin;
     return {
       mode: modeOf(size, { isLoadLight, isStreaming }),
-      mayGrowYoung: this.#mayGrowYoung(sample),
+      mayGrowYoung: this.#mayGrowYoung(size, sample),
       // Beside a large heap, a trim would pause the process for too long.
       shouldTrimMalloc: size !== "large" && (this.#isTrimDue(sample) || shouldCollect),
       shouldCollect,
@@ -114,10 +114,11 @@ export class HeapPolicy {
    * work begins after a pause, and can then double it several times before the next sample.
    */
   afterCollection({ mode }: HeapLimits, sample: BurstSample): HeapLimits {
+    const size = sizeOf(this.#lastOldBytes);
     const isStreaming = sample.streamingCollections >= streamingCollectionsMin;
     return {
-      mode: isStreaming && sizeOf(this.#lastOldBytes) === "small" ? "streaming" : mode,
-      mayGrowYoung: this.#mayGrowYoung(sample),
+      mode: isStreaming && size === "small" ? "streaming" : mode,
+      mayGrowYoung: this.#mayGrowYoung(size, sample),
     };
   }
 
@@ -151,8 +152,8 @@ export class HeapPolicy {
    * V8 doubles the young generation whenever its size in survivors has added up, however long that took. So any steady
    * load would take it to its maximum, which pays only in a busy process.
    */
-  #mayGrowYoung({ semiSpaceBytes }: BurstSample): boolean {
-    if (sizeOf(this.#lastOldBytes) === "large") return true;
+  #mayGrowYoung(size: HeapSize, { semiSpaceBytes }: BurstSample): boolean {
+    if (size === "large") return true;
     const limit = semiSpaceLimits.find(({ utilizationBelow }) => this.#meanUtilization < utilizationBelow);
     return limit === undefined || 2 * semiSpaceBytes <= limit.bytesMax;
   }
