@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { arch, cpus, hostname, platform, release, totalmem } from "node:os";
 import { createExternalGrpcClient, createGrpcJsServer } from "@keelson/adapters/grpc-js";
 import { createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
+import { memorySettings, tuneProgram } from "@keelson/adapters/memory/internal";
 import { createOwnCertificates, newPodKey } from "@keelson/adapters/own-certificates";
 import {
   createNodeFileTree,
@@ -27,6 +28,7 @@ await runMain({
   help: kubeletHelp,
   parse: (argv, env) => parseKubeletConfig(argv, env, readTextFile),
   create: async (world, config) => {
+    tuneProgram(memorySettings.kubelet);
     const machine = thisMachine();
     const httpClient = createNodeHttpClient({ http2: true });
     const files = createNodeFileTree();
