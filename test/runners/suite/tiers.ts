@@ -96,7 +96,7 @@ export const groups: readonly Group[] = [
     name: "light",
     tier: "ci",
     include: [
-      "test/e2e/{bundles,host-firewall,launcher,pod-network,systemd,unreachable-nodes}.test.ts",
+      "test/e2e/{bundles,host-firewall,launcher,mount-namespace,pod-network,systemd,unreachable-nodes}.test.ts",
       "test/integration/event-log/*.test.ts",
       "services/kube-proxy/proof/*.test.ts",
     ],

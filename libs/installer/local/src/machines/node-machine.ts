@@ -4,6 +4,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { FamilyNetwork, MachineNetwork } from "./machine-network.ts";
+import { createMountNamespace } from "./mount-namespace.ts";
 import { nodeResolvConf } from "./resolv-conf.ts";
 import { type Ending, endProcesses, removeCgroups } from "./node-processes.ts";
 import { attempt, systemCommand } from "./system-command.ts";
@@ -85,9 +86,12 @@ done
 `;
 
 /** The command prefix that runs a command on the node. */
-export function onNode({ runDirectory }: NodeMachine): readonly string[] {
-  const handle = (kind: string): string => `--${kind}=${join(runDirectory, "ns", kind)}`;
-  return ["nsenter", handle("mount"), handle("uts"), handle("net"), "--"];
+export function onNode(machine: NodeMachine): readonly string[] {
+  return ["nsenter", ...namespaceFlags(machine), "--"];
+}
+
+function namespaceFlags({ runDirectory }: NodeMachine): readonly string[] {
+  return ["mount", "uts", "net"].map((kind) => `--${kind}=${join(runDirectory, "ns", kind)}`);
 }
 
 export function isOn({ runDirectory }: NodeMachine): boolean {
@@ -111,12 +115,13 @@ export async function powerOn(machine: NodeMachine): Promise<void> {
   systemCommand("mount", "--bind", handles, handles);
   systemCommand("mount", "--make-private", handles);
   for (const kind of ["mount", "uts", "net"]) writeFileSync(join(handles, kind), "");
-  const unshare = ["mount", "uts", "net"].map((kind) => `--${kind}=${join(handles, kind)}`);
+  const net = join(handles, "net");
+  createMountNamespace(join(handles, "mount"));
+  systemCommand("unshare", `--uts=${join(handles, "uts")}`, `--net=${net}`, "true");
   rmSync(join(dataDirectory, "run"), { recursive: true, force: true });
   const addOnFolders = machine.hasNetworkAddOn === true ? networkAddOnFolders : [];
   const folders = ["sh", name, dataDirectory, runDirectory, ...ownFolders, ...addOnFolders];
-  systemCommand("unshare", ...unshare, "--propagation", "private", "sh", "-c", setupScript, ...folders);
-  const net = join(handles, "net");
+  systemCommand("nsenter", ...namespaceFlags(machine), "--", "sh", "-c", setupScript, ...folders);
   const inside = (...words: string[]): void => systemCommand("nsenter", `--net=${net}`, "--", "ip", ...words);
   systemCommand("ip", "link", "add", network.link, "type", "veth", "peer", "name", "eth0", "netns", net);
   systemCommand("ip", "link", "set", network.link, "master", network.bridge, "up");
