@@ -1,9 +1,19 @@
 // Proves that a start that cannot work says why in one line, exits with 1 and leaves nothing running.
 import { createServer } from "node:net";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
-import { keelson, onPath, processesOf, runCommand, startLocalCluster, temporaryDirectory } from "./local-cluster.ts";
+import { layoutOf } from "@keelson/supervisor";
+import { afterAll, expect, onTestFinished, test } from "vitest";
+import {
+  cliMain,
+  keelson,
+  onPath,
+  processesOf,
+  runCommand,
+  startLocalCluster,
+  temporaryDirectory,
+} from "./local-cluster.ts";
+import { createOfflineMachine, whyNoMachine } from "./offline-machine.ts";
 
 const directories: string[] = [];
 function directory(): string {
@@ -41,6 +51,22 @@ test("a busy port is named with who wants it", async () => {
   expect(ran.err).toContain("ports already in use: 27401 (store-1)");
   expect(processesOf(dataDir)).toEqual([]);
 });
+
+test.skipIf(whyNoMachine() !== undefined)(
+  "a node that cannot be created leaves no bridge and no other node",
+  async () => {
+    const dataDir = directory();
+    const machine = createOfflineMachine(`keelson-bad-${process.pid}`);
+    onTestFinished(machine.remove);
+    mkdirSync(join(layoutOf(dataDir).data("node-2"), "resolv.conf"), { recursive: true });
+    const [nsenter = "", ...enter] = machine.enter;
+    const up = [cliMain, "up", "--detach", "--runtime=containerd", "--nodes=2", "--data-dir", dataDir];
+    const ran = await runCommand(nsenter, [...enter, process.execPath, ...up]);
+    expect(ran).toMatchObject({ code: 1, err: expect.stringContaining("node-2/resolv.conf") });
+    expect(machine.links()).toEqual([]);
+    expect(await runCommand(nsenter, [...enter, "nft", "list", "tables"])).toMatchObject({ code: 0, out: "" });
+  },
+);
 
 test("a data directory of another cluster is refused, and so is a second start", async () => {
   const dataDir = directory();

@@ -36,7 +36,7 @@ import { ports, portsInUse } from "./layout.ts";
 import { writeCloudConfig } from "./local-cloud.ts";
 import { keepBridgeForwarded } from "./machines/bridge-forwarding.ts";
 import { chooseRuntime } from "./machines/choose-runtime.ts";
-import { type Reachable, reachableFromNodes } from "./machines/host-relay.ts";
+import { reachableFromNodes } from "./machines/host-relay.ts";
 import { ensureBridge } from "./machines/machine-bridge.ts";
 import { createNodeControl } from "./machines/node-control.ts";
 import { powerOffAll, powerOnAll, type RealNodes, realNodesOf } from "./machines/real-nodes.ts";
@@ -176,7 +176,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
 
 type PreparedNodes = { readonly realNodes: RealNodes | undefined; readonly relays: readonly Server[] };
 
-/** Powers on real nodes; simulated ones need nothing. */
+/** Powers on real nodes; simulated ones need nothing. After a failure, nothing of them is left in the kernel. */
 async function prepareNodes(
   identity: ClusterIdentity,
   layout: Layout,
@@ -187,27 +187,40 @@ async function prepareNodes(
   const images = await ensureImages(layout.data("images"), ["pause", "web"]);
   const realNodes = realNodesOf(identity, layout, images);
   if (realNodes === undefined) return { realNodes, relays: [] };
-  ensureBridge(realNodes.network);
-  const reachable = async (url: string | undefined): Promise<Reachable | undefined> =>
-    url === undefined ? undefined : reachableFromNodes(url, realNodes.network);
-  const [mirror, collector] = [
-    await reachable(identity.options.registryMirror || undefined),
-    await reachable(request.otlpEndpoint),
-  ];
-  await powerOnAll(realNodes, mirror?.url);
-  hooks.onStep(`powered on ${realNodes.machines.length} nodes`);
-  const relays = [mirror?.relay, collector?.relay].filter((relay) => relay !== undefined);
+  const relays: Server[] = [];
+  const reachable = async (given: string): Promise<string> => {
+    const { url, relay } = await reachableFromNodes(given, realNodes.network);
+    if (relay !== undefined) relays.push(relay);
+    return url;
+  };
+  try {
+    ensureBridge(realNodes.network);
+    const { registryMirror = "" } = identity.options;
+    await powerOnAll(realNodes, registryMirror === "" ? undefined : await reachable(registryMirror));
+    hooks.onStep(`powered on ${realNodes.machines.length} nodes`);
+    const otlpEndpoint = request.otlpEndpoint === undefined ? undefined : await reachable(request.otlpEndpoint);
+    const proxyEnvironment = await nodeProxyEnvironment(realNodes, reachable);
+    return { realNodes: { ...realNodes, otlpEndpoint, proxyEnvironment }, relays };
+  } catch (error) {
+    for (const relay of relays) relay.close();
+    await powerOffAll(realNodes);
+    throw error;
+  }
+}
+
+/** Returns the host's HTTP proxy settings, with URLs that nodes can reach. */
+async function nodeProxyEnvironment(
+  { network }: RealNodes,
+  reachable: (url: string) => Promise<string>,
+): Promise<Record<string, string>> {
   const proxyEnvironment = pullProxyEnvironment(process.env);
   for (const [name, value] of Object.entries(proxyEnvironment)) {
     if (!/^https?_proxy$/i.test(name) || !/^https?:\/\//.test(value) || !URL.canParse(value)) continue;
-    const { url, relay } = await reachableFromNodes(value, realNodes.network);
-    proxyEnvironment[name] = url;
-    if (relay !== undefined) relays.push(relay);
+    proxyEnvironment[name] = await reachable(value);
   }
   // The bridge's address is this host, as loopback is, for which no proxy is used.
-  const direct = [proxyEnvironment["NO_PROXY"], realNodes.network.gateway].filter(Boolean).join(",");
-  Object.assign(proxyEnvironment, { NO_PROXY: direct, no_proxy: direct });
-  return { realNodes: { ...realNodes, otlpEndpoint: collector?.url, proxyEnvironment }, relays };
+  const direct = [proxyEnvironment["NO_PROXY"], network.gateway].filter(Boolean).join(",");
+  return { ...proxyEnvironment, NO_PROXY: direct, no_proxy: direct };
 }
 
 async function prepare(
