@@ -143,7 +143,8 @@ async function runOnCluster(
   const began = Date.now();
   const unreported = new Set(chosen.keys());
   const job = { side, files: flags.file.split(","), names: [...unreported], parallel: Number(flags.parallel) };
-  await runIsolated({ ...job, dualStack, timeoutSeconds: Number(flags.timeout), keep: flags.keep }, (outcome) => {
+  const request = { ...job, dualStack, timeoutSeconds: Number(flags.timeout), keep: flags.keep };
+  const errorTail = await runIsolated(request, (outcome) => {
     const { name, error, seconds, observations } = outcome;
     unreported.delete(name);
     if (error !== undefined) print(`failed on ${side}: ${name}\n${indented(error)}`);
@@ -152,7 +153,10 @@ async function runOnCluster(
       for (const [key, value] of Object.entries(observations)) print(indented(`${key}: ${JSON.stringify(value)}`));
     if (error === undefined) completed(outcome);
   });
-  if (unreported.size > 0) print(`the run on ${side} ended early, without: ${[...unreported].slice(0, 20).join("; ")}`);
+  if (unreported.size > 0) {
+    print(`the run on ${side} ended early:\n${indented(errorTail)}`);
+    print(`not completed: ${[...unreported].slice(0, 20).join("; ")}`);
+  }
   print(`== ${side} took ${Math.round((Date.now() - began) / 1_000)} s`);
 }
 

@@ -21,6 +21,8 @@ export type Job = {
   readonly timeoutSeconds: number;
 };
 
+const errorTailLength = 8_000;
+
 /** $1 is the directory. The shell stays PID 1, to reap orphans. /mnt is for hostPath volumes; all nodes share it. */
 const setup = `
 set -e
@@ -42,11 +44,14 @@ export function isolatedCommand(directory: string, program: readonly string[]): 
   return ["setpriv", "--pdeathsig=KILL", "unshare", ...namespaces, "sh", "-c", setup, "sh", directory, ...program];
 }
 
-/** Calls `report` as scenarios end. With `keep`, the directory with the cluster's logs is not removed. */
+/**
+ * Calls `report` as scenarios end, and resolves to the end of the run's standard error. With `keep`, the directory with the
+ * cluster's logs is not removed.
+ */
 export async function runIsolated(
   request: Omit<Job, "directory"> & { readonly keep: boolean },
   report: (outcome: Outcome) => void,
-): Promise<void> {
+): Promise<string> {
   const directory = temporaryDirectory(`parity-${request.side}`);
   // Containers that do not run as root must be able to traverse it.
   chmodSync(directory, 0o711);
@@ -55,7 +60,12 @@ export async function runIsolated(
   const env = { ...process.env, ...(request.side === "keelson" && (await bundledEnvironment())) };
   const program = [process.execPath, join(import.meta.dirname, "main.ts"), jobFile];
   const [command = "", ...args] = isolatedCommand(directory, program);
-  const child = spawn(command, args, { env, stdio: ["ignore", "pipe", "inherit"] });
+  const child = spawn(command, args, { env, stdio: ["ignore", "pipe", "pipe"] });
+  let errorTail = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+    process.stderr.write(text);
+    errorTail = (errorTail + text).slice(-errorTailLength);
+  });
   // A signal to the process group also reaches the program, which stops its cluster. This process must outlive that.
   const ignore = (): void => undefined;
   process.once("SIGTERM", ignore).once("SIGINT", ignore);
@@ -64,4 +74,5 @@ export async function runIsolated(
   process.off("SIGTERM", ignore).off("SIGINT", ignore);
   if (request.keep) process.stdout.write(`the logs of ${request.side} are in ${directory}\n`);
   else rmSync(directory, { recursive: true, force: true });
+  return errorTail;
 }
