@@ -72,7 +72,7 @@ function workloads(store: StoreClient): Record<string, (round: number) => Promis
 async function describeMembers(members: StoreProcesses): Promise<string> {
   const descriptions = [1, 2, 3].map(async (member) => {
     const read = members.channel(member).unary(etcdserverpb.KV.Range, { key: utf8("ready") }, { timeoutMs: 2_000 });
-    const log = members.logOf(member).split("\n").slice(-10).join("\n");
+    const log = members.logOf(member, 10);
     return `m${member} without the proxy: ${await read.then(() => "serves", String)}\n${log}`;
   });
   return (await Promise.all(descriptions)).join("\n");

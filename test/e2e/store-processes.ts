@@ -63,8 +63,8 @@ export class StoreProcesses {
     return this.#processes.peerUrl(member);
   }
 
-  logOf(member: number): string {
-    return this.#processes.log(member);
+  logOf(member: number, lines?: number): string {
+    return this.#processes.log(member, lines);
   }
 
   /** Takes a member's disk away. */
