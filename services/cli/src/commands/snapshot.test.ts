@@ -61,6 +61,13 @@ test("members that are restored separately agree, and are told of a bump that fo
   expect((await restore("advised", ofTwo, advised)).revision).toBeGreaterThan(1e13);
 });
 
+test("a repeated restore of several members gets another cluster ID from a new token, or from the advised bump", async () => {
+  const first = await restore("repeated", ofTwo);
+  const [advised = ""] = /--bump-revision=\d+/.exec(first.err) ?? [];
+  expect((await restore("new-token", ofTwo, "--initial-cluster-token=second")).clusterId).not.toBe(first.clusterId);
+  expect((await restore("new-bump", ofTwo, advised)).clusterId).not.toBe(first.clusterId);
+});
+
 test("without a bump the revision stays, and the command says what clients risk", async () => {
   const { revision, err } = await restore("unchanged", "--bump-revision=0", "--mark-compacted=false");
   expect(revision).toBe(1);
