@@ -104,8 +104,7 @@ export class Operator {
     for (const member of learnersFirst) {
       const entry = entryOf(member);
       if (!member.belongs || (member.lost && !this.#blank.has(member))) {
-        if (entry !== undefined)
-          return this.#call("removed", channel.unary(Cluster.MemberRemove, { ID: entry.ID }, callOptions));
+        if (entry !== undefined) return this.#removeMember(member, entry, channel);
         if (member.belongs || member.state !== "down") this.#empty(member);
         if (!member.belongs) continue;
       }
@@ -117,6 +116,13 @@ export class Operator {
       if (entry === undefined) return true; // an older answer, or one of the first that is not known yet
     }
     return false;
+  }
+
+  /** A machine that leaves runs on for two election timeouts, so that it may campaign and learn of its removal. */
+  async #removeMember(member: Member, entry: etcdserverpb.Member, channel: RpcChannel): Promise<true> {
+    await this.#call("removed", channel.unary(Cluster.MemberRemove, { ID: entry.ID }, callOptions));
+    if (!member.belongs) await sleep(this.#process, 2 * this.#parts.context.options.electionMs);
+    return true;
   }
 
   /** The machine is no longer a member, so wipe it. */

@@ -160,6 +160,17 @@ export function replicaOf(seed: number): Pick<SimOptions, "hasReplica"> {
   return seed < 1_000 || seed % 7 !== 3 ? {} : { hasReplica: true };
 }
 
+/**
+ * Which seeds keep adding and removing members, beside one other kind of fault. In other seeds, the operator seldom has a
+ * spare machine or a fourth healthy voter. Like `archiveOf`, it leaves the other options as they are and spares the low seeds.
+ */
+export function membershipOf(seed: number): Partial<SimOptions> {
+  if (seed < 1_000 || seed % 13 !== 3) return {};
+  const prng = createPrng(`membership-${seed}`);
+  const faults = [...membershipKinds, prng.pick(faultKinds)];
+  return { members: prng.pick([3, 5] as const), spares: 1, faults, faultEveryMs: 400 };
+}
+
 function subset<T>(prng: Prng, all: readonly T[]): T[] {
   const share = prng.pick([0.15, 0.3, 0.6]);
   const chosen = all.filter(() => prng.chance(share));

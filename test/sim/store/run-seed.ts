@@ -18,7 +18,7 @@ import { checkLateLeases, checkLeases, LeaseClient } from "./leases.ts";
 import { Ledger } from "./ledger.ts";
 import { Member } from "./members.ts";
 import { Operator } from "./operator.ts";
-import { archiveOf, damageOf, generateOptions, replicaOf, type SimOptions, stepsOf } from "./options.ts";
+import { archiveOf, damageOf, generateOptions, membershipOf, replicaOf, type SimOptions, stepsOf } from "./options.ts";
 import { unsweptRows } from "./stored-rows.ts";
 import { WatchClient } from "./watchers.ts";
 
@@ -49,6 +49,7 @@ export function runSeed(seed: number, how: RunOptions = {}): Promise<SeedResult>
     ...stepsOf(seed),
     ...replicaOf(seed),
     ...damageOf(seed),
+    ...membershipOf(seed),
   };
   const options = how.change?.(generated) ?? generated;
   const tell = how.tell ?? (() => undefined);
