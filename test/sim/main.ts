@@ -98,8 +98,8 @@ async function runMany(): Promise<void> {
   }
   sayCounts(totals.counts);
   const missing = totals.ran >= wholeBatch ? world.missing(totals.counts) : [];
-  if (missing.length > 0) say(`never produced: ${missing.join(", ")}`);
   say(`${totals.ran} seeds, ${summary()}`);
+  if (missing.length > 0) say(`never produced: ${missing.join(", ")}`);
   process.exitCode = totals.failures === 0 && missing.length === 0 ? 0 : 1;
 }
 

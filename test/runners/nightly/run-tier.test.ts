@@ -18,9 +18,9 @@ test("a tier passes when all its commands do", async () => {
   expect(readFileSync(run.logFile, "utf8")).toMatch(/\none\n.*\ntwo\n$/s);
 });
 
-test("a failed command fails the tier, and the next one still runs", async () => {
+test("a failed command is marked and fails the tier, and the next one still runs", async () => {
   const commands = [ending("one", 1), ending("two", 0)];
-  expect(await runTier({ ...run, commands })).toEqual({ verdict: "fail", summary: "one; two" });
+  expect(await runTier({ ...run, commands })).toEqual({ verdict: "fail", summary: "[fail] one; two" });
 });
 
 test("an inconclusive command is no pass, and hides no failure", async () => {
@@ -46,5 +46,5 @@ test("what a command leaves running is killed", async () => {
 
 test("nothing starts after an interruption", async () => {
   const outcome = await runTier({ ...run, commands: [hanging, ending("two", 0)], signal: AbortSignal.timeout(100) });
-  expect(outcome).toEqual({ verdict: "inconclusive", summary: "interrupted; not run" });
+  expect(outcome).toEqual({ verdict: "inconclusive", summary: "[inconclusive] interrupted; [inconclusive] not run" });
 });

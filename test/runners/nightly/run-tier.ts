@@ -48,8 +48,13 @@ export async function runTier(run: TierRun): Promise<Outcome> {
   }
   return {
     verdict: worstOf(outcomes.map(({ verdict }) => verdict)),
-    summary: outcomes.map(({ summary }) => summary).join("; "),
+    summary: outcomes.map(outcomes.length === 1 ? ({ summary }) => summary : markedSummary).join("; "),
   };
+}
+
+/** A command's last line need not say whether it passed. */
+function markedSummary({ verdict, summary }: Outcome): string {
+  return verdict === "pass" ? summary : `[${verdict}] ${summary}`;
 }
 
 export function worstOf(verdicts: readonly Verdict[]): Verdict {
