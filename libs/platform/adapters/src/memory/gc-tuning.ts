@@ -1,5 +1,11 @@
 // GC tuning: samples the heap periodically and applies the decisions of heap-policy.ts to V8.
-import { performance, PerformanceObserver } from "node:perf_hooks";
+import {
+  constants,
+  type NodeGCPerformanceDetail,
+  performance,
+  type PerformanceEntry,
+  PerformanceObserver,
+} from "node:perf_hooks";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { optionalLibcFunction } from "../node/libc-function.ts";
 import { busySampleMs, type HeapLimits, type HeapMode, HeapPolicy, type HeapSample } from "./heap-policy.ts";
@@ -29,16 +35,17 @@ const inliningFlag = "--max-inlined-bytecode-size-cumulative=350";
 export function startGcTuning(): void {
   if (!isGcTuningOn()) return;
   const policy = new HeapPolicy();
-  let applied: HeapLimits = { mode: "small", mayGrowYoung: true };
+  let applied: HeapLimits = { mode: "small", mayGrowYoung: true, shouldReleasePages: false };
   setV8Flags([...flagsOf[applied.mode], inliningFlag]);
   const apply = (limits: HeapLimits): void => {
     changeFlags(applied, limits);
     applied = limits;
   };
 
-  new PerformanceObserver(() => {
+  new PerformanceObserver((list) => {
+    const isFull = list.getEntries().some(isFullCollection);
     const { semiSpaceBytes } = youngGeneration();
-    apply(policy.afterCollection(applied, { semiSpaceBytes, streamingCollections: streamingCollections() }));
+    apply(policy.afterCollection(applied, { isFull, semiSpaceBytes, streamingCollections: streamingCollections() }));
   }).observe({ entryTypes: ["gc"] });
 
   const decideAfter = (elapsedMs: number): void => {
@@ -57,6 +64,13 @@ export function startGcTuning(): void {
 function changeFlags(from: HeapLimits, to: HeapLimits): void {
   if (to.mode !== from.mode) setV8Flags(flagsOf[to.mode]);
   if (to.mayGrowYoung !== from.mayGrowYoung) setV8Flags([`--semi-space-growth-factor=${to.mayGrowYoung ? 2 : 1}`]);
+  // In this mode, V8 still marks incrementally. A forced collection would pause a loaded service for up to a second.
+  if (to.shouldReleasePages !== from.shouldReleasePages)
+    setV8Flags([to.shouldReleasePages ? "--memory-saver-mode" : "--no-memory-saver-mode"]);
+}
+
+function isFullCollection(entry: PerformanceEntry & { readonly detail?: NodeGCPerformanceDetail }): boolean {
+  return entry.detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR;
 }
 
 /** Starts to measure the load. Call the result after `elapsedMs`. */

@@ -111,12 +111,31 @@ test.for([
 test("between two samples, a burst raises the limits, and the young generation stops at its own", () => {
   const policy = new HeapPolicy();
   policy.decide(idle(25));
-  const tight = { mode: "light-load", mayGrowYoung: false } as const;
-  const calm = { semiSpaceBytes: 4 * mb, streamingCollections: 3 };
+  const tight = { mode: "light-load", mayGrowYoung: false, shouldReleasePages: false } as const;
+  const calm = { isFull: false, semiSpaceBytes: 4 * mb, streamingCollections: 3 };
   expect(policy.afterCollection(tight, calm)).toEqual(tight);
-  const raised = policy.afterCollection(tight, { semiSpaceBytes: mb, streamingCollections: 4 });
-  expect(raised).toEqual({ mode: "streaming", mayGrowYoung: true });
-  expect(policy.afterCollection(raised, calm)).toEqual({ mode: "streaming", mayGrowYoung: false });
+  const raised = policy.afterCollection(tight, { ...calm, semiSpaceBytes: mb, streamingCollections: 4 });
+  expect(raised).toEqual({ ...tight, mode: "streaming", mayGrowYoung: true });
+  expect(policy.afterCollection(raised, calm)).toEqual({ ...tight, mode: "streaming" });
   policy.decide(idle(150, 100));
   expect(policy.afterCollection(tight, { ...calm, streamingCollections: 4 })).toEqual(tight);
+});
+
+test("under a light load, one full collection a minute releases the heap's free pages", () => {
+  const policy = new HeapPolicy();
+  const minute = () => times(6, busy(60)).map((sample) => policy.decide(sample).shouldReleasePages);
+  expect(minute()).toEqual([false, false, false, false, false, true]);
+  const young = { isFull: false, semiSpaceBytes: mb, streamingCollections: 0 };
+  const waiting = policy.afterCollection(policy.decide(busy(60)), young);
+  expect(waiting.shouldReleasePages).toBe(true);
+  expect(policy.afterCollection(waiting, { ...young, isFull: true }).shouldReleasePages).toBe(false);
+  expect(minute()).toEqual([false, false, false, false, false, true]);
+});
+
+test.for([
+  { name: "an idle process", sample: idle(60) },
+  { name: "a busy process", sample: { ...busy(60), utilization: 0.7 } },
+  { name: "a large heap", sample: { ...busy(400), oldBytes: 300 * mb } },
+])("the full collections of $name keep the free pages", ({ sample }) => {
+  expect(decisionsOn(times(30, sample)).filter(({ shouldReleasePages }) => shouldReleasePages)).toEqual([]);
 });

@@ -37,6 +37,9 @@ const streamingCollectionsMin = 4;
 /** The elapsed time and the CPU time between two trims. A trim takes about half a millisecond for each megabyte it frees. */
 const trimAfter = { elapsedMs: 10_000, cpuMs: 250 } as const;
 
+/** The time between two full collections that release V8's pool of free pages. */
+const releaseEveryMs = 60_000;
+
 /** Selects how far the old generation may grow before the next full collection: by its size, unless the load is special. */
 export type HeapMode = HeapSize | "streaming" | "light-load";
 type HeapSize = "small" | "medium" | "large";
@@ -59,12 +62,19 @@ export type HeapSample = {
 };
 
 /** The part of a sample that shows the start of a burst of work. */
-export type BurstSample = Pick<HeapSample, "semiSpaceBytes" | "streamingCollections">;
+type BurstSample = Pick<HeapSample, "semiSpaceBytes" | "streamingCollections">;
+
+export type CollectionSample = BurstSample & {
+  /** Whether the collection included the old generation. */
+  readonly isFull: boolean;
+};
 
 export type HeapLimits = {
   readonly mode: HeapMode;
   /** Whether the young generation may double. */
   readonly mayGrowYoung: boolean;
+  /** Whether V8's next full collection returns the heap's free pages to the system. */
+  readonly shouldReleasePages: boolean;
 };
 
 export type HeapDecision = HeapLimits & {
@@ -86,11 +96,13 @@ export class HeapPolicy {
   #uncollectedMs = 0;
   #lightLoadLeftMs = 0;
   #sinceTrim = { elapsedMs: 0, cpuMs: 0 };
+  #sinceReleaseMs = 0;
 
   decide(sample: HeapSample): HeapDecision {
     const { elapsedMs, cpuMs, utilization, oldBytes } = sample;
     const isIdle = cpuMs < elapsedMs * idleCpuShare;
     this.#idleMs = isIdle ? this.#idleMs + elapsedMs : 0;
+    this.#sinceReleaseMs += elapsedMs;
     this.#meanUtilization += (utilization - this.#meanUtilization) * Math.min(1, elapsedMs / utilizationWindowMs);
 
     const size = sizeOf(oldBytes);
@@ -102,6 +114,7 @@ export class HeapPolicy {
     return {
       mode: modeOf(size, { isLoadLight, isStreaming }),
       mayGrowYoung: this.#mayGrowYoung(size, sample),
+      shouldReleasePages: !isIdle && this.#isReleaseDue(size),
       // Beside a large heap, a trim would pause the process for too long.
       shouldTrimMalloc: size !== "large" && (this.#isTrimDue(sample) || shouldCollect),
       shouldCollect,
@@ -113,12 +126,14 @@ export class HeapPolicy {
    * Updates the limits between two samples. Any collection may resize the young generation: V8 shrinks it when a burst of
    * work begins after a pause, and can then double it several times before the next sample.
    */
-  afterCollection({ mode }: HeapLimits, sample: BurstSample): HeapLimits {
+  afterCollection({ mode, shouldReleasePages }: HeapLimits, sample: CollectionSample): HeapLimits {
+    if (shouldReleasePages && sample.isFull) this.#sinceReleaseMs = 0;
     const size = sizeOf(this.#lastOldBytes);
     const isStreaming = sample.streamingCollections >= streamingCollectionsMin;
     return {
       mode: isStreaming && size === "small" ? "streaming" : mode,
       mayGrowYoung: this.#mayGrowYoung(size, sample),
+      shouldReleasePages: shouldReleasePages && !sample.isFull,
     };
   }
 
@@ -156,6 +171,15 @@ export class HeapPolicy {
     if (size === "large") return true;
     const limit = semiSpaceLimits.find(({ utilizationBelow }) => this.#meanUtilization < utilizationBelow);
     return limit === undefined || 2 * semiSpaceBytes <= limit.bytesMax;
+  }
+
+  /**
+   * V8 13 pools the pages that a collection frees, and releases them only in a collection that is meant to reduce memory. A
+   * process that is never idle would keep the largest heap that it has ever had. A busy one needs its pages again soon.
+   */
+  #isReleaseDue(size: HeapSize): boolean {
+    const isBusy = this.#meanUtilization >= lightLoad.utilizationBelow;
+    return size !== "large" && !isBusy && this.#sinceReleaseMs >= releaseEveryMs;
   }
 
   /**
