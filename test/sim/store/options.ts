@@ -162,7 +162,7 @@ export function replicaOf(seed: number): Pick<SimOptions, "hasReplica"> {
 
 /**
  * Which seeds keep adding and removing members, beside one other kind of fault. In other seeds, the operator seldom has a
- * spare machine or a fourth healthy voter. Like `archiveOf`, it leaves the other options as they are and spares the low seeds.
+ * spare machine or a fourth healthy voter. Like `archiveOf`, it changes no other seed and spares the low ones.
  */
 export function membershipOf(seed: number): Partial<SimOptions> {
   if (seed < 1_000 || seed % 13 !== 3) return {};

@@ -64,7 +64,7 @@ export function startGcTuning(): void {
 function changeFlags(from: HeapLimits, to: HeapLimits): void {
   if (to.mode !== from.mode) setV8Flags(flagsOf[to.mode]);
   if (to.mayGrowYoung !== from.mayGrowYoung) setV8Flags([`--semi-space-growth-factor=${to.mayGrowYoung ? 2 : 1}`]);
-  // In this mode, V8 still marks incrementally. A forced collection would pause a loaded service for up to a second.
+  // In memory saver mode, V8 still marks incrementally. A forced collection can pause a loaded service for a second.
   if (to.shouldReleasePages !== from.shouldReleasePages)
     setV8Flags([to.shouldReleasePages ? "--memory-saver-mode" : "--no-memory-saver-mode"]);
 }
