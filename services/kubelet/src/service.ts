@@ -260,8 +260,16 @@ class Kubelet implements KubeletService {
     const randomness = createPrng(toHex(entropy.bytes(8)));
     const client = this.#client;
     const { logger } = telemetry;
-    const rate = this.#config.eventRate;
-    const events = createEventRecorder({ client, clock, prng: randomness, logger, scope, host: this.#nodeName, rate });
+    const events = createEventRecorder({
+      client,
+      clock,
+      prng: randomness,
+      logger,
+      scope,
+      host: this.#nodeName,
+      rate: this.#config.eventRate,
+      isGone: ({ kind, uid = "" }) => kind === "Pod" && this.#manager?.isCleanedUp(uid) === true,
+    });
     const allocatable = (): Allocatable => this.#node?.status?.allocatable ?? {};
     const objects = new UsedObjects({ client, clock, prng: randomness, logger, scope });
     const own = { allocatable, objects, volumesChanged: (uid: string) => this.#manager?.volumesChanged(uid) };

@@ -6,7 +6,13 @@ import { createScope } from "@keelson/process";
 import { createVirtualClock, silentTelemetry, type VirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it } from "vitest";
 import { createEventRecorder, type EventRecorder } from "./event-recorder.ts";
-import { eventsOfObjectEveryMs, eventWritesBurst, eventWritesPerSecond, similarEventsMax } from "./limits.ts";
+import {
+  eventsOfObjectEveryMs,
+  eventSweepEveryMs,
+  eventWritesBurst,
+  eventWritesPerSecond,
+  similarEventsMax,
+} from "./limits.ts";
 
 let clock: VirtualClock;
 let api: MemoryApi;
@@ -59,4 +65,19 @@ it.each([
   for (let i = 0; i < 500; i++) paced.record(note(`web-${i}`, "Created"), "test");
   await clock.advance(1_100);
   expect(written("create")).toBe(count);
+});
+
+it("the Events of a deleted object are forgotten once they stop recurring, and no others", async () => {
+  const scope = createScope("test", { clock, onFailure: () => undefined });
+  const options = { client: api, clock, prng: createPrng("e"), logger: silentTelemetry.logger, scope };
+  const forgetting = createEventRecorder({ ...options, isGone: ({ name }) => name.startsWith("deleted") });
+  const isCountedAgain = async (name: string): Promise<boolean> => {
+    const before = written("patch");
+    forgetting.record(note(name, "Created"), "test");
+    await clock.advance(eventSweepEveryMs / 4);
+    return written("patch") > before;
+  };
+  for (const name of ["existing", "deleted", "deleted-recurring"]) await isCountedAgain(name);
+  for (let i = 0; i < 10; i++) expect(await isCountedAgain("deleted-recurring")).toBe(true);
+  expect([await isCountedAgain("existing"), await isCountedAgain("deleted")]).toEqual([true, false]);
 });

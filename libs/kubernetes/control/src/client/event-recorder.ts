@@ -1,6 +1,6 @@
 // Records core/v1 Events in the background, best effort. A repeated Event increments the count of the first one, as
 // shown by `kubectl describe`. Under load Events are delayed, and then dropped.
-import { objectKey, resourceType, type EventNote, type ObjectLike } from "@keelson/api";
+import { objectKey, resourceType, type EventNote, type EventSubject, type ObjectLike } from "@keelson/api";
 import { AppError, Deque, type Prng } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ApiClient } from "./contract.ts";
@@ -9,6 +9,7 @@ import {
   eventAttemptsMax,
   eventMessageMax,
   eventQueueMax,
+  eventSweepEveryMs,
   eventWritersMax,
   eventWritesBurst,
   eventWritesPerSecond,
@@ -30,6 +31,8 @@ export type EventRecorderOptions = {
   readonly host?: string | undefined;
   /** Limits the writes; `perSecond` 0 means no limit. The default is upstream's. */
   readonly rate?: WriteRate | undefined;
+  /** Whether an object is deleted or finished. Without this, its Events are remembered until newer ones evict them. */
+  readonly isGone?: ((subject: EventSubject) => boolean) | undefined;
 };
 
 type WriteRate = { readonly perSecond: number; readonly burst: number };
@@ -38,10 +41,13 @@ const events = resourceType<CoreEvent>("", "v1", "events", "Event", true);
 
 type CoreEvent = ObjectLike & { readonly count: number; readonly lastTimestamp: string };
 type Series = {
+  readonly subject: EventSubject;
   readonly name: string;
   readonly namespace: string;
   readonly firstTimestamp: string;
   count: number;
+  /** The monotonic time of the last occurrence. */
+  lastMs: number;
   written: boolean;
   /** The newest unwritten occurrence; it supersedes earlier ones. */
   pending: Pending | undefined;
@@ -56,6 +62,14 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
   const pace = new RateLimiter(clock, options.rate ?? { perSecond: eventWritesPerSecond, burst: eventWritesBurst });
   let writers = 0;
   let dropped = 0;
+  let sweptMs = 0;
+
+  /** A deleted object can still get Events while it is cleaned up, so a series is kept for as long as it recurs. */
+  const forgetGone = (nowMs: number): void => {
+    sweptMs = nowMs;
+    for (const [key, { subject, lastMs }] of known)
+      if (nowMs - lastMs >= eventSweepEveryMs && options.isGone?.(subject) === true) known.delete(key);
+  };
 
   const drain = async (): Promise<void> => {
     for (let next = waiting.popFront(); next !== undefined && !scope.stopped; next = waiting.popFront()) {
@@ -73,13 +87,16 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
   return {
     record: (original, component) => {
       if (scope.stopped) return;
-      const correlated = correlator.take(original, component, clock.monoMs());
+      const nowMs = clock.monoMs();
+      const correlated = correlator.take(original, component, nowMs);
       if (correlated === undefined) return;
       const at = new Date(clock.wallMs()).toISOString().replace(/\.\d+Z$/, "Z");
       const { note } = correlated;
       const series = known.get(correlated.series) ?? newSeries(note, at, options);
       series.count++;
+      series.lastMs = nowMs;
       refresh(known, correlated.series, series);
+      if (nowMs - sweptMs >= eventSweepEveryMs) forgetGone(nowMs);
       if (series.pending !== undefined) return void Object.assign(series.pending, { note, at });
       if (waiting.size >= eventQueueMax) return void dropped++;
       series.pending = { series, note, component, at };
@@ -117,9 +134,11 @@ class RateLimiter {
 
 function newSeries({ subject }: EventNote, at: string, options: EventRecorderOptions): Series {
   return {
+    subject,
     name: `${subject.name}.${suffix(options)}`,
     namespace: subject.namespace === undefined || subject.namespace === "" ? "default" : subject.namespace,
     count: 0,
+    lastMs: 0,
     firstTimestamp: at,
     written: false,
     pending: undefined,

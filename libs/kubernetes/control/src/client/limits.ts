@@ -38,7 +38,7 @@ export const streamLineBytesMax = 32 * 1024 * 1024;
 export const plainMessageLengthMax = 200;
 /** Distinct Events remembered for deduplication. */
 export const eventMemoryMax = 4_096;
-/** How often the counts and rate limits that have lapsed are forgotten. */
+/** How often lapsed counts and rate limits, and the Events of deleted objects, are forgotten. */
 export const eventSweepEveryMs = 60_000;
 /** Events waiting to be written; more are dropped and counted. */
 export const eventQueueMax = 1_000;

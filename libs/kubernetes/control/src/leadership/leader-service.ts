@@ -1,4 +1,5 @@
 // A leader-elected service. Standbys keep their informers running, so a takeover needs one Lease write and no relist.
+import { type EventSubject, objectKey } from "@keelson/api";
 import { createPrng, toHex, type Prng } from "@keelson/base";
 import { createResourceFeed } from "@keelson/feeds";
 import type { Clock, Entropy, EventBus, HttpClient, Lifelines, OwnedScope, Scope, Telemetry } from "@keelson/ports";
@@ -83,10 +84,11 @@ export function createLeaderService(
   );
   const master = metrics.gauge("leader_election_master_status", "1 if this process is the leader, otherwise 0.");
   metrics.onCollect(() => master.set(!config.leaderElect || leadership.leading ? 1 : 0, { name: config.lease.name }));
+  const isGone = (subject: EventSubject): boolean => isDeleted(informers, subject);
   const act = prepare({
     client,
     informers,
-    recorder: createEventRecorder({ client, clock, prng: prng.fork("events"), logger, scope }),
+    recorder: createEventRecorder({ client, clock, prng: prng.fork("events"), logger, scope, isGone }),
     authority: config.leaderElect ? leadership.authority : undefined,
     prng,
   });
@@ -115,4 +117,11 @@ export function createLeaderService(
     },
     notReady: () => informers.unsynced().map((resource) => `${resource} not in sync`),
   };
+}
+
+/** False if no informer follows the subject's kind. */
+function isDeleted(informers: Informers, { kind, namespace, name, uid }: EventSubject): boolean {
+  const ofKind = informers.all().filter(({ type }) => type.kind === kind);
+  const key = objectKey(namespace, name);
+  return ofKind.length > 0 && ofKind.every((informer) => informer.get(key)?.metadata?.uid !== uid);
 }
