@@ -15,6 +15,7 @@ import {
   defaultWindowBytes,
   goawayTextBytesMax,
   outputBytesMax,
+  owedCreditRoundTrips,
   queuedBytesMax,
   streamIdMax,
 } from "./limits.ts";
@@ -49,6 +50,7 @@ const noText = new Uint8Array(0);
 /** The first byte tells our own pings apart. */
 const keepalivePing = Uint8Array.of(1, 0, 0, 0, 0, 0, 0, 0);
 const drainPing = Uint8Array.of(2, 0, 0, 0, 0, 0, 0, 0);
+const creditPing = Uint8Array.of(3, 0, 0, 0, 0, 0, 0, 0);
 
 export class Connection implements StreamHost {
   readonly #role: Role;
@@ -65,6 +67,7 @@ export class Connection implements StreamHost {
   #settled = false;
   /** Highest stream that is served while this side drains. */
   #lastServed: number | undefined;
+  #creditPingsSent = 0;
   #goneAway = false;
   #over = false;
   #isInterrupted = false;
@@ -282,7 +285,9 @@ export class Connection implements StreamHost {
       case frameType.windowUpdate:
         return frames.windowUpdate(id, bytes, start, end);
       case frameType.rstStream:
-        return frames.rstStream(id, bytes, start, end);
+        frames.rstStream(id, bytes, start, end);
+        if (this.#creditPingsSent === 0) this.#awaitOwedCredit();
+        return;
       case frameType.priority:
         return frames.priority(id, bytes, start, end);
       case frameType.settings:
@@ -345,6 +350,14 @@ export class Connection implements StreamHost {
     if ((flags & frameFlag.ack) === 0) this.#ping(data, true);
     else if (data[0] === keepalivePing[0]) this.#host.onPong();
     else if (data[0] === drainPing[0] && this.#lastServed === streamIdMax) this.#drained();
+    else if (data[0] === creditPing[0]) this.#awaitOwedCredit();
+  }
+
+  /** Pings measure the wait, so a slow link gets more time. Ending the connection makes the peer open one that works. */
+  #awaitOwedCredit(): void {
+    if (!this.#sender.isOwedCredit) return;
+    if (this.#creditPingsSent++ < owedCreditRoundTrips) this.#ping(creditPing, false);
+    else throw new ConnectionError(errorCode.flowControlError, "no connection credit for the data of reset streams");
   }
 
   #ping(data: Uint8Array, ack: boolean): void {

@@ -15,6 +15,9 @@ export const streamWindowBytes = 4 * 1024 * 1024;
 /** The connection's receive window. It bounds data in flight, not buffered data, since it is refilled on receipt. */
 export const connectionWindowBytes = 16 * 1024 * 1024;
 
+/** The round trips within which a peer must return the connection credit of streams that it has reset, if no other is left. */
+export const owedCreditRoundTrips = 3;
+
 /** Streams a peer may have open at once; further ones are refused (REFUSED_STREAM), which callers repeat. */
 export const concurrentStreamsMax = 10_000;
 

@@ -37,6 +37,8 @@ export class Sender {
   #smallInRow = 0;
   /** The connection's send window. */
   #window = defaultWindowBytes;
+  /** The bytes that were sent on streams which the peer has reset. Undefined once the peer has given connection credit. */
+  #uncreditedResetBytes: number | undefined = 0;
   #announced = false;
   frameBytesMax = defaultFrameBytesMax;
   /** Whether the host takes output; otherwise data waits. */
@@ -111,11 +113,24 @@ export class Sender {
     queue.clear();
   }
 
+  resetByPeer(stream: Stream): void {
+    if (this.#uncreditedResetBytes !== undefined) this.#uncreditedResetBytes += stream.sentBytes;
+  }
+
+  /**
+   * Whether the connection's initial window is used up, mostly by streams that the peer has reset. The peer must give that
+   * credit back (§6.9). HAProxy before 2.8.8 does not, and no response on its connection would ever get through again.
+   */
+  get isOwedCredit(): boolean {
+    return this.#window === 0 && (this.#uncreditedResetBytes ?? 0) > defaultWindowBytes / 2;
+  }
+
   /** More credit for the connection. False when the window would be too large. */
   grow(increment: number): boolean {
     const window = grown(this.#window, increment);
     if (window === undefined) return false;
     this.#window = window;
+    this.#uncreditedResetBytes = undefined;
     this.pump();
     return true;
   }
@@ -189,6 +204,7 @@ export class Sender {
 
   #sent(stream: Stream, length: number): void {
     stream.sendWindow -= length;
+    stream.sentBytes += length;
     this.#window -= length;
     this.#events.onDataFrame();
     this.announce();

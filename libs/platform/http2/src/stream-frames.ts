@@ -196,6 +196,7 @@ export class StreamFrames {
     const stream = this.#table.get(id);
     if (stream === undefined) return;
     stream.remoteEnded = true;
+    this.#sender.resetByPeer(stream);
     this.#table.close(stream, false);
     stream.receiver?.onReset(readUint32(bytes, start));
   }

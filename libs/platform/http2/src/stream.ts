@@ -38,6 +38,7 @@ export class Stream {
   receiver: StreamReceiver | undefined;
   /** What this side may send. */
   sendWindow: number;
+  sentBytes = 0;
   /** Made by the first DATA frame that is not the last. */
   receiveWindow: ReceiveWindow | undefined = undefined;
   /** Bytes received while paused, for which the peer has not been given credit yet. */
