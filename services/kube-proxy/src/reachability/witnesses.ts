@@ -21,13 +21,16 @@ export type WitnessesWorld = {
   readonly onConfirmed: (names: ReadonlySet<string>) => void;
 };
 
+/** The nodes that each witness missed when it last answered. One that has never answered confirms nothing. */
+type Answers = Map<string, readonly string[]>;
+
 export class Witnesses {
   readonly #world: WitnessesWorld;
   #unreachable: readonly string[] = [];
   #missed: ReadonlySet<string> = new Set();
-  /** The nodes that each witness missed when it last answered. One that has never answered confirms nothing. */
-  #answers = new Map<string, readonly string[]>();
-  #isAsking = false;
+  #answers: Answers = new Map();
+  /** The poll that is under way, or in the pause that follows it. */
+  #poll: symbol | undefined;
 
   constructor(world: WitnessesWorld) {
     this.#world = world;
@@ -40,26 +43,35 @@ export class Witnesses {
 
   /** Takes the result of a round, and asks in the background if that is due. */
   update(round: { readonly unreachable: readonly string[]; readonly suspects: readonly string[] }, scope: Scope): void {
+    const known = new Set(this.#unreachable);
     this.#unreachable = round.unreachable;
     this.#missed = new Set([...round.unreachable, ...round.suspects]);
-    if (this.#isAsking) return;
+    // A new loss replaces the current poll, which may be waiting for the node that was just lost.
+    if (this.#poll !== undefined && round.unreachable.every((name) => known.has(name))) return;
     if (round.unreachable.length === 0) this.#answers.clear();
     // Once a Node is not ready, its pods leave DNS anyway.
     if (!round.unreachable.some((name) => isReady(this.#world.nodes.get(name)))) return;
-    this.#isAsking = true;
+    const poll = Symbol("poll");
+    this.#poll = poll;
     scope.run("ask witnesses", async () => {
-      await this.#askAll();
+      const answers = await this.#askAll();
+      if (this.#poll !== poll) return;
+      this.#confirm(answers);
       await scope.sleep(witnessPauseMs);
-      this.#isAsking = false;
+      if (this.#poll === poll) this.#poll = undefined;
     });
   }
 
-  async #askAll(): Promise<void> {
+  async #askAll(): Promise<Answers> {
     const asking = this.#choose().map(
       async (name) => [name, (await this.#ask(name)) ?? this.#answers.get(name) ?? []] as const,
     );
-    this.#answers = new Map(await Promise.all(asking));
-    const isConfirmed = (name: string): boolean => this.#answers.values().every((missed) => missed.includes(name));
+    return new Map(await Promise.all(asking));
+  }
+
+  #confirm(answers: Answers): void {
+    this.#answers = answers;
+    const isConfirmed = (name: string): boolean => answers.values().every((missed) => missed.includes(name));
     this.#world.onConfirmed(new Set(this.#unreachable.filter(isConfirmed)));
   }
 
