@@ -23,6 +23,8 @@ export class Ledger {
   readonly #renewals = new Map<number, string>();
   head = 1;
   compacted = 0;
+  /** The highest revision that a member has evicted from its full cache for slow watchers. */
+  evicted = 0;
   /** When the newest leader was first seen. */
   leaderSinceMs = 0;
 
@@ -46,6 +48,14 @@ export class Ledger {
     hub.reset = () => {
       this.#context.count("snapshot installed");
       reset();
+    };
+    const { recent } = hub;
+    const push = recent.push.bind(recent);
+    recent.push = (record) => {
+      const before = recent.oldestRevision ?? record.revision;
+      push(record);
+      const after = recent.oldestRevision ?? before;
+      if (after > before) this.evicted = Math.max(this.evicted, after - 1);
     };
     const foresee = state.foresee.bind(state);
     state.foresee = (entries) => {

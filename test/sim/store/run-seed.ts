@@ -146,7 +146,7 @@ class StoreWorldUnderTest {
       history: this.#history,
     };
     this.#clients = many(options.clients, (number) => new Client(clientParts, number));
-    this.#watchers = many(options.watchers, (number) => new WatchClient(clientParts, number));
+    this.#watchers = many(options.watchers, (number) => new WatchClient(clientParts, this.#ledger, number));
     this.#leases = many(options.leases, (number) => new LeaseClient(clientParts, number));
     this.#followers = many(
       options.followers,

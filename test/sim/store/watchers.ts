@@ -7,6 +7,7 @@ import { etcdserverpb, mvccpb } from "@keelson/wire";
 import { channelsOf } from "./channels.ts";
 import { clientProcess, type ClientParts, sleep } from "./clients.ts";
 import { itemOf, type Item } from "./check-history.ts";
+import type { Ledger } from "./ledger.ts";
 
 export type SeenEvent = {
   readonly type: "put" | "delete";
@@ -42,6 +43,7 @@ export class WatchClient {
   readonly options: WatchOptions;
   readonly sightings: WatchRecord[] = [];
   readonly #parts: ClientParts;
+  readonly #ledger: Ledger;
   readonly #process: SimProcess;
   readonly #prng: Prng;
   readonly #channels: readonly RpcChannel[];
@@ -52,9 +54,10 @@ export class WatchClient {
   /** Reads with pauses, so that the store must hold back. */
   slow: boolean;
 
-  constructor(parts: ClientParts, number: number) {
+  constructor(parts: ClientParts, ledger: Ledger, number: number) {
     this.name = `w${number}`;
     this.#parts = parts;
+    this.#ledger = ledger;
     this.#process = clientProcess(parts, this.name, 200 + number);
     this.#prng = parts.context.prng.fork(`watch-${number}`);
     const prefix = this.#prng.pick(prefixes);
@@ -138,8 +141,9 @@ export class WatchClient {
         if (start === 0) this.#next = revision + 1;
       } else if (response.compactRevision > 0) {
         context.count("watch compacted");
-        // A run has fewer revisions than a member keeps for slow watchers. Only a snapshot can skip some.
-        if (wasCurrent && context.counts.get("snapshot installed") === snapshotsBefore)
+        // A member keeps the revisions that a slow watcher needs, unless its cache overflows or a snapshot skips some.
+        const wasEvicted = this.#next <= this.#ledger.evicted;
+        if (wasCurrent && !wasEvicted && context.counts.get("snapshot installed") === snapshotsBefore)
           context.violation(`${this.name}: a watch that was current ended as compacted`);
         this.sightings.push({ kind: "compacted", compactRevision: response.compactRevision });
         this.#next = response.compactRevision;

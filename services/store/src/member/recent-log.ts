@@ -20,6 +20,10 @@ export class RecentLog {
   #buffers: ArrayBufferLike[] = [];
   #bytes = 0;
 
+  get oldestRevision(): number | undefined {
+    return this.#records.peekFront()?.revision;
+  }
+
   push(record: RevisionRecord | LargeRevision): void {
     const newest = this.#records.peekBack();
     assert(newest === undefined || record.revision === newest.revision + 1, "revisions are dense", {
