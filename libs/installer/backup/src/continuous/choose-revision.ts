@@ -107,7 +107,7 @@ async function chooseTime(
   timeMs: number,
 ): Promise<Choice> {
   const when = new Date(timeMs).toISOString();
-  const placed = [];
+  const placements = [];
   for (const timeline of selected) {
     const laterJumps = all.flatMap((other) =>
       other.timeline > timeline.timeline ? (other.record?.clockJumps ?? []) : [],
@@ -115,25 +115,35 @@ async function chooseTime(
     const jumps = { own: timeline.record?.clockJumps ?? [], later: laterJumps };
     const reader = new TimelineReader(repository, timeline);
     const clocks = { ...jumps, newest: timeline.newest?.listed, keepMs: timeline.record?.keepMs ?? 0 };
-    const placement = await placeTime(reader, timeMs, clocks);
-    if (placement.revisions.length > 0) placed.push({ timeline, ...placement });
+    placements.push({ timeline, ...(await placeTime(reader, timeMs, clocks)) });
   }
+  const placed = placements.filter(({ revisions }) => revisions.length > 0);
   const [only] = placed;
   if (only === undefined) throw outside(timeMs, selected, all);
   if (placed.length > 1) {
     const timelines = placed.map(({ timeline }) => timeline);
     throw whichTimeline(`${when} is in more than one timeline`, timelines, all);
   }
-  const { timeline, revisions, doubt } = only;
+  const { timeline, revisions } = only;
+  // A store can return to a timeline that it had left. That timeline then seems to have been idle in between.
+  const moreRecent = selected.filter((other) => lastWrittenBy(timeMs, other) > lastWrittenBy(timeMs, timeline));
+  if (moreRecent.length > 0)
+    throw whichTimeline(`${when} may be in more than one timeline`, [timeline, ...moreRecent], all);
   if (timeline !== head && !isPastOf(head, timeline, all))
     throw whichTimeline(
       `${when} is only in a timeline that may be that of a copy or of another cluster`,
       [timeline],
       all,
     );
+  const doubt = only.doubt ?? placements.find(({ hasExpiredMeaning }) => hasExpiredMeaning)?.doubt;
   if (doubt === undefined) return { timeline, revision: revisions[0] as number };
   const choices = revisions.map((revision) => `--to ${revision}`).join(" or ");
   throw new AppError("backup.ambiguous", `the state at ${when} is not certain, since ${doubt}; choose ${choices}`);
+}
+
+/** The time of a timeline's last file that is not after `timeMs`. */
+function lastWrittenBy(timeMs: number, timeline: Timeline): number {
+  return lastTimeOf(filesOf(timeline).filter((file) => file.timeMs <= timeMs));
 }
 
 /** Whether `head` was restored from the store of `earlier`, which has no other timeline. One of 0.5 is presumed to be. */

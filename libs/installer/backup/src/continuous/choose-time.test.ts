@@ -86,6 +86,37 @@ test("a time that a clock showed twice stays a choice after a bucket has expired
   expect(await revisionAt(cluster, jumpMs + 12 * hourMs)).toBe(31);
 });
 
+test("a time that a clock showed before the backup began stays a choice in the timeline of a restored store", async () => {
+  const cluster = new TestCluster();
+  const { location, clock } = cluster;
+  const timeMs = clock.wallMs() - hourMs;
+  await jump(cluster, -9 * hourMs);
+  const restored = cluster.beside(cluster.store.restoredFrom((await restore(location)).point));
+  const machine = await restored.started("b");
+  clock.nowMs += 5 * hourMs;
+  await machine.shipper.step({ isLast: true });
+  await expect(revisionAt(cluster, timeMs)).rejects.toThrow(/the clock jumped .* choose --to 25$/);
+  expect((await restore(location, { kind: "time", timeMs }, "2")).point.revision).toBe(25);
+});
+
+test("a time at which the store had left a timeline, to which it returned later, is a choice", async () => {
+  const cluster = new TestCluster();
+  const { store, location, clock } = cluster;
+  await cluster.work(1, await cluster.started());
+  const copy = cluster.beside(store.copy());
+  store.loseAfter(2);
+  await cluster.work(2, await cluster.started("b"));
+  const timeMs = clock.wallMs() + hourMs;
+  clock.nowMs += 2 * hourMs;
+  const returned = await copy.started("c", { isTakeover: true });
+  const returnedMs = clock.wallMs();
+  clock.nowMs += hourMs;
+  await returned.shipper.step({ isLast: true });
+  expect((await restore(location)).point).toMatchObject({ timeline: "1", revision: 3 });
+  await expect(revisionAt(cluster, timeMs)).rejects.toThrow(/may be in more than one timeline.* 1 .* or --timeline 2/);
+  expect(await revisionAt(cluster, returnedMs + hourMs / 2)).toBe(3);
+});
+
 test("a shipper that joins a new timeline does not date its revisions by those of the lost past", async () => {
   const cluster = new TestCluster();
   const [first, second] = [await cluster.started("a"), await cluster.started("b")];

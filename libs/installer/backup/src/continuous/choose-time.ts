@@ -12,6 +12,8 @@ export type Placement = {
   readonly revisions: readonly number[];
   /** Why the time has no certain meaning. Without it there is at most one revision. */
   readonly doubt?: string | undefined;
+  /** The clock showed the time before a jump, at a moment that the timeline lacks. So no other timeline's answer is certain. */
+  readonly hasExpiredMeaning?: boolean;
 };
 
 export type Clocks = {
@@ -51,10 +53,11 @@ export async function placeTime(reader: TimelineReader, timeMs: number, clocks: 
   const isByOneClock = shown.length + corrected.length === 1 && periods.some((p) => has(p, timeMs) && !isOff(p));
   const doReadingsAgree = shown.length + corrected.length > 1 && revisions.length === 1;
   const jump = [...clocks.own, ...clocks.later].at(-1);
-  if (jump === undefined || ((isByOneClock || doReadingsAgree) && !hasExpiredMeaning(timeMs, periods, clocks)))
+  const isExpired = hasExpiredMeaning(timeMs, periods, clocks);
+  if (jump === undefined || ((isByOneClock || doReadingsAgree) && !isExpired))
     return { revisions, doubt: shown.find(({ doubt }) => doubt !== undefined)?.doubt };
   const [from, to] = [jump.fromMs, jump.toMs].map((ms) => new Date(ms).toISOString());
-  return { revisions, doubt: `the clock jumped from ${from} to ${to}` };
+  return { revisions, doubt: `the clock jumped from ${from} to ${to}`, hasExpiredMeaning: isExpired };
 }
 
 /**
