@@ -36,6 +36,38 @@ function treated(
   };
 }
 
+function isolate(packets: PacketNetwork, member: string, others: readonly string[]): void {
+  for (const other of others) {
+    packets.drop(member, other);
+    packets.drop(other, member);
+  }
+}
+
+/** TCP retransmits after about 0.2, 0.6, 1.4, 3, 6.2 and 12.6 s, so a connection stays stalled long after this cut. */
+const longCutMs = 7_000;
+
+/** The second cut leaves a quorum only with the member that has just returned. */
+async function cutTwoInTurn(stage: StoreStage): Promise<void> {
+  const { store: cluster } = stage;
+  const packets = must(cluster.packets, "the members have namespaces");
+  let round = 0;
+  do {
+    const leader = await cluster.leader();
+    const [follower = "", otherFollower = ""] = cluster.others(leader);
+    const isOfLeaders = round++ % 2 === 0;
+    const first = isOfLeaders ? leader : follower;
+    await stage.fault(`${first} cut off (leader ${leader})`, () => isolate(packets, first, cluster.others(first)));
+    await stage.sleep(longCutMs);
+    const next = isOfLeaders ? await cluster.leader() : otherFollower;
+    await stage.heal("all packets pass", () => packets.heal());
+    await stage.sleep(1_500);
+    await stage.fault(`${next} cut off`, () => isolate(packets, next, cluster.others(next)));
+    await stage.sleep(4_000);
+    await stage.heal("all packets pass", () => packets.heal());
+    await stage.sleep(3_000);
+  } while (stage.timeFor(longCutMs + 8_500));
+}
+
 export const packetScenarios: readonly StoreScenario[] = [
   {
     ...common,
@@ -43,12 +75,16 @@ export const packetScenarios: readonly StoreScenario[] = [
     fault: "packets between the leader and both followers are dropped",
     invariant: "the former leader acknowledges nothing and answers no stale read; one leader per term",
     seconds: 8,
-    run: treated("leader cut off", (packets, { leader, others }) => {
-      for (const other of others) {
-        packets.drop(leader, other);
-        packets.drop(other, leader);
-      }
-    }),
+    run: treated("leader cut off", (packets, { leader, others }) => isolate(packets, leader, others)),
+  },
+  {
+    ...common,
+    name: "packets-two-cuts",
+    fault: "one member is cut off for 7 s, and another soon after its return",
+    invariant: "the quorum does not wait for TCP to retransmit on the first member's connections",
+    objectiveMs: 2_500,
+    seconds: 32,
+    run: cutTwoInTurn,
   },
   {
     ...common,

@@ -100,6 +100,7 @@ export function meterTransport(
     sendSnapshot: (to, header, chunks) =>
       meterSnapshot(sending, { labels: { To: peerLabel(to) }, chunks }, (all) => inner.sendSnapshot(to, header, all)),
     reaches: (peer) => inner.reaches?.(peer) ?? false,
+    checkConnections: (timeoutMs) => inner.checkConnections?.(timeoutMs),
     describe: (peer) => inner.describe(peer),
     stateHash: (peer, revision) => inner.stateHash(peer, revision),
     stop: () => inner.stop(),

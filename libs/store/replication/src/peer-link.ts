@@ -41,6 +41,8 @@ export class PeerLink {
   #queue: PeerMessage[] = [];
   #blocked = false;
   #stopped = false;
+  /** Whether `check` has ended the last connection. */
+  #wasStalled = false;
   #urlIndex = 0;
   /** The backoff before the next dial. */
   #pause: OwnedScope | undefined;
@@ -60,6 +62,21 @@ export class PeerLink {
   /** Ends the backoff, because the peer has just connected to this member. */
   dialNow(): void {
     void this.#pause?.stop();
+  }
+
+  /**
+   * Dials again unless the peer responds on the established connection in time. After a partition, TCP may wait for as long
+   * again before it retransmits, while a new connection works at once.
+   */
+  check(timeoutMs: number): void {
+    const stream = this.#stream;
+    if (stream === undefined) return;
+    this.#channel?.unary(raftpb.Transport.Describe, {}, { timeoutMs }).catch((error: unknown) => {
+      if (this.#stream !== stream || !(error instanceof RpcError) || error.status !== rpcStatus.deadlineExceeded)
+        return;
+      this.#wasStalled = true;
+      stream.cancel();
+    });
   }
 
   stop(): void {
@@ -135,6 +152,11 @@ export class PeerLink {
       if (greeted) {
         pauseMs = 0;
         refusedBefore = false;
+      }
+      // A stalled connection is no sign of an exit: on a congested link the probe would time out too.
+      if (this.#wasStalled) {
+        this.#wasStalled = false;
+        continue;
       }
       const { address } = dialTargetOf(this.#nextUrl);
       const answer = await this.#options.probe.probe(address, greeted ? probeTimeoutMs : handshakeTimeoutMs);

@@ -102,6 +102,8 @@ export interface PeerTransport {
   send(to: MemberId, messages: readonly PeerMessage[]): boolean;
   /** Whether a connection to the peer is established. Absent when the transport cannot tell. */
   reaches?(peer: MemberId): boolean;
+  /** Replaces each established connection on which the peer does not respond within `timeoutMs`. */
+  checkConnections?(timeoutMs: number): void;
   /** Announces a snapshot. Resolves with the peer's `snapshotRequest`, which is empty if it has none. */
   prepareSnapshot?(to: MemberId): Promise<Uint8Array> | undefined;
   /** Streams a snapshot. Resolves when the peer has installed it or declined it as stale. */

@@ -142,7 +142,7 @@ class Group implements RaftGroup {
   }
 
   async start({ isNew }: { readonly isNew: boolean }): Promise<void> {
-    const { options, raft, incarnation, bootId } = this.#parts;
+    const { options, raft, incarnation, bootId, electionMs } = this.#parts;
     const { config, transport } = options;
     const { clusterId, memberId, avoidsLeadership = false } = config;
     const peers = this.#member.members.filter((m) => m.id !== memberId).map(peerAddress);
@@ -151,7 +151,12 @@ class Group implements RaftGroup {
     if (isNew) await this.#guard.checkForDataLoss(peers);
     this.#checkingForDataLoss = false;
     this.#member.updateTransportPeers();
+    let hadLeader = false;
     this.#member.onStatus((status) => {
+      // The election may need a connection that an earlier partition has left stalled.
+      if (hadLeader && status.leader === undefined)
+        transport.checkConnections?.(electionMs * this.#adaptiveTimeout.factor);
+      hadLeader = status.leader !== undefined;
       this.#adaptiveTimeout.starvation.turn(this.#now());
       this.#logStatus(status);
       this.#endIdle();

@@ -1,6 +1,7 @@
 // Proves the transport over real gRPC: messages of every type arrive intact, a snapshot is streamed, foreign members
 // are rejected, and a peer's exit is reported.
-import { createServer, type Socket } from "node:net";
+import { connect, createServer, type Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { utf8 } from "@keelson/base";
 import { silentTelemetry } from "@keelson/sim";
 import {
@@ -12,7 +13,7 @@ import {
 } from "@keelson/adapters";
 import type { Metrics } from "@keelson/ports";
 import { confOf, emptyConf, type Message } from "@keelson/raft";
-import { afterEach, describe, expect, test } from "vitest";
+import { afterEach, describe, expect, onTestFinished, test } from "vitest";
 import { createScope } from "@keelson/process";
 import type { Member } from "./member.ts";
 import { encodeMemberChange } from "./membership.ts";
@@ -247,6 +248,35 @@ describe("peers over gRPC", () => {
     expect(dialled.length).toBeGreaterThan(1);
     const two = await start(2n);
     await two.seen.until(() => two.seen.events.includes("connected 1"));
+  });
+
+  test("replace a connection that fails its check, and keep one that passes", async () => {
+    const dialled: Socket[] = [];
+    const proxy = createServer((socket) => {
+      dialled.push(socket);
+      const upstream = connect(portBase + 9, "127.0.0.1");
+      for (const end of [socket, upstream]) end.on("error", () => socket.destroy());
+      socket
+        .on("close", () => upstream.destroy())
+        .pipe(upstream)
+        .pipe(socket);
+    });
+    await start(2n, { port: portBase + 9 });
+    await new Promise<void>((resolve) => proxy.listen(portBase + 2, "127.0.0.1", resolve));
+    onTestFinished(() => {
+      for (const socket of dialled) socket.destroy();
+      proxy.close();
+    });
+    const { transport, seen } = await start(1n);
+    await seen.until(() => seen.events.length === 1);
+    transport.checkConnections?.(500);
+    await sleep(600);
+    expect(dialled).toHaveLength(1);
+    dialled[0]?.unpipe().pause();
+    transport.checkConnections?.(50);
+    await seen.until(() => seen.events.length === 2);
+    expect(seen.events).toEqual(["connected 2", "connected 2"]);
+    expect(dialled).toHaveLength(2);
   });
 
   test("refuse a peer that comes back with other data, and tell it so", async () => {

@@ -159,6 +159,10 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
     return this.#links.get(peer)?.isConnected ?? false;
   }
 
+  checkConnections(timeoutMs: number): void {
+    for (const link of this.#links.values()) link.check(timeoutMs);
+  }
+
   connect(peer: MemberId): RpcChannel | undefined {
     return this.#links.get(peer)?.connect();
   }
