@@ -20,12 +20,17 @@ export function runLeaseLoop(node: StoreNode): void {
     }
   };
   options.scope.run("leases", async (scope) => {
+    let pauseMs = leaseExpiryMs;
     while (!scope.stopped) {
-      await scope.sleep(leaseExpiryMs);
+      await scope.sleep(pauseMs);
+      pauseMs = leaseExpiryMs;
       // Installing a snapshot replaces the lease store, so each turn asks for it.
       const { leases } = state;
       if (scope.stopped || !group.isConfirmedLeader() || leases.count === 0) continue;
-      const due = [...leases.due(node.clusterTimeMs(), leaseExpiriesPerTurnMax)];
+      const nowMs = node.clusterTimeMs();
+      const due = [...leases.due(nowMs, leaseExpiriesPerTurnMax)];
+      // A failover may wait for the next lease, so that one expires on time. The full pause after expiries limits their rate.
+      if (due.length === 0) pauseMs = Math.min(pauseMs, (leases.nextDeadlineMs ?? Infinity) - nowMs);
       while (due.length > 0 && group.isConfirmedLeader())
         await Promise.all(due.splice(0, leaseExpiriesInFlightMax).map(expire));
       if (node.clusterTimeMs() - state.clusterTimeMs <= timeMarkMs) continue;

@@ -44,7 +44,7 @@ export const fragmentHeadroomBytes = 512 * 1024;
 /** The request timeout, excluding the part that depends on the election timeout. */
 export const requestTimeoutBaseMs = 5_000;
 
-/** The interval of lease expiry checks, the leases expired per check, and the expiry proposals in flight. */
+/** The longest interval of lease expiry checks, the leases expired per check, and the expiry proposals in flight. */
 export const leaseExpiryMs = 500;
 export const leaseExpiriesPerTurnMax = 500;
 export const leaseExpiriesInFlightMax = 16;

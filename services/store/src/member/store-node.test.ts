@@ -94,6 +94,17 @@ describe("leases", () => {
     expect(follower.state.revision).toBe(revision + 1);
   });
 
+  it.each([0, 170, 340])("end at their deadline, also if granted %d ms later", async (laterMs) => {
+    const leader = await cluster.leader();
+    await cluster.clock.advance(laterMs);
+    await cluster.grant(leader, 5n, 3);
+    const leftMs = (leader.state.leases.get(5n)?.deadlineMs ?? 0) - leader.clusterTimeMs();
+    await cluster.clock.advance(leftMs - 1);
+    expect(leader.state.leases.count).toBe(1);
+    await cluster.clock.advance(30);
+    expect(leader.state.leases.count).toBe(0);
+  });
+
   it("live for as long as they are renewed, many in one proposal", async () => {
     const follower = await cluster.follower();
     const many = Array.from({ length: 50 }, (_, i) => BigInt(i + 1));

@@ -5,8 +5,8 @@
 // lifetime in the kernel never exceeds the tenure, so this also holds when the agent is killed or stalls.
 
 /**
- * A lost holder is replaced after the TTL, the store's check for expired leases (0.5 s) and a standby's poll. If it led the
- * store, an election comes first, during which leases do not age. All that must fit into 5 s.
+ * A lost holder is replaced after the TTL and a standby's poll. If it led the store, an election comes first, during which
+ * leases do not age. All that must fit into 5 s.
  */
 export const leaseTtlSeconds = 3;
 /** The rest of the TTL is left to the kernel, whose address timer is coarse. */
