@@ -33,6 +33,8 @@ export type ClusterFollowerOptions = {
   readonly schedulerNames: readonly string[];
   /** Called when a pod may have become schedulable. */
   readonly wake: () => void;
+  /** Takes the place of the pod informer's `onChange`, for a simulation that varies the order of new pods. */
+  readonly followPods?: ((handler: (change: Change<Pod>) => void) => void) | undefined;
 };
 
 export class ClusterFollower {
@@ -79,7 +81,8 @@ export class ClusterFollower {
     });
     namespaces.onChange(() => this.cache.noteNamespaces());
     informers.of<Node>(resources.nodes).onChange((change) => this.#onNode(change));
-    informers.of<Pod>(resources.pods).onChange((change) => this.#onPod(change));
+    const followPods = options.followPods ?? ((handler) => informers.of<Pod>(resources.pods).onChange(handler));
+    followPods((change) => this.#onPod(change));
   }
 
   #onNode(change: Change<Node>): void {

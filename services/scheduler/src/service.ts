@@ -12,7 +12,7 @@ import { reportInformerRevisions } from "@keelson/control/internal";
 import type { Scope } from "@keelson/ports";
 import { defaultProfile, type PodInfo, type SchedulingProfile, SchedulingQueue } from "@keelson/scheduling";
 import { schedulerNameOf } from "./binder.ts";
-import { ClusterFollower } from "./cluster-follower.ts";
+import { ClusterFollower, type ClusterFollowerOptions } from "./cluster-follower.ts";
 import type { SchedulerConfig } from "./config.ts";
 import { Descheduler } from "./descheduler.ts";
 import { Extender } from "./extender.ts";
@@ -21,6 +21,7 @@ import { SchedulingLoop } from "./scheduling-loop.ts";
 
 export type SchedulerWorld = LeaderWorld;
 export type SchedulerService = LeaderService;
+type SchedulerTools = Omit<LeaderTools, "prng"> & Pick<ClusterFollowerOptions, "followPods">;
 
 /** A scheduler that campaigns for leadership and schedules while it has it. */
 export function createSchedulerService(world: SchedulerWorld, config: SchedulerConfig): SchedulerService {
@@ -32,7 +33,7 @@ export function createSchedulerService(world: SchedulerWorld, config: SchedulerC
 export function prepareScheduler(
   world: Pick<SchedulerWorld, "clock" | "httpClient" | "scope" | "telemetry">,
   config: SchedulerConfig,
-  { client, informers, recorder: events, authority }: Omit<LeaderTools, "prng">,
+  { client, informers, recorder: events, authority, followPods }: SchedulerTools,
 ): (term: Scope) => Promise<void> {
   const { clock, telemetry } = world;
   const { schedulerName, percentageOfNodesToScore, file } = config;
@@ -42,7 +43,14 @@ export function prepareScheduler(
   const hints = new Map(defaultProfile.filters.map((plugin) => [plugin.name, plugin.helpedBy]));
   const queue = new SchedulingQueue(hints, file?.backoff);
   const schedulerNames = profiles.map((profile) => profile.schedulerName);
-  const follower = new ClusterFollower({ informers, queue, clock, schedulerNames, wake: () => loop.wake() });
+  const follower = new ClusterFollower({
+    informers,
+    queue,
+    clock,
+    schedulerNames,
+    followPods,
+    wake: () => loop.wake(),
+  });
   informers.of<PodDisruptionBudget>(resources.poddisruptionbudgets);
   world.scope.onStop(reportInformerRevisions(telemetry.metrics, informers, "kube-scheduler"));
   const [binder, prng] = [{ client, clock, events, authority }, createPrng(config.seed)];

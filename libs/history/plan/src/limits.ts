@@ -23,6 +23,8 @@ export const horizonMs = 7 * 24 * 3_600_000;
 export const watchDelayMs = 5;
 /** Between two objects that kubectl applies. */
 export const writeIntervalMs = 20;
+/** In a random order of scheduling: the delay of a workload's first pods, and the further one of each pod. */
+export const schedulingDelayMsMax = { workload: 1_000, pod: 300 } as const;
 /** The evictions of a drain arrive at random within this time, so a pod may be replaced before the next is evicted. */
 export const evictionSpreadMs = 40;
 /** Between two attempts of `kubectl drain` to evict a pod. */

@@ -20,6 +20,7 @@ import {
 } from "../testing/mod.ts";
 import type { Change } from "./change.ts";
 import { type Send, withoutEffect } from "./cluster/requests.ts";
+import { runsDefault } from "./limits.ts";
 import { planChange } from "./plan.ts";
 import type { Report } from "./report.ts";
 import { sectionsOf } from "./sections.ts";
@@ -202,6 +203,14 @@ test("an outcome that depends on the scheduler's choice says so", async () => {
   expect(linesOf(report)[0]).toMatch(
     /^Less capacity or protection: second .*(?:cpu|CPU).*\(in [1-9] of 10 simulations\)$/,
   );
+});
+
+test("pods that fit only in the order of the files are not harmless", async () => {
+  const cluster = await startMemoryCluster([node("a", "east", "1400m"), node("b", "west", "700m")]);
+  const change = apply(deployment("large", 1, { cpu: "1400m" }), deployment("small", 1, { cpu: "100m" }));
+  expect((await plan(cluster, change)).pending).toEqual([]);
+  const report = await plan(cluster, change, { runs: runsDefault });
+  expect(linesOf(report)[0]).toMatch(/^Less capacity or protection: large .*\(in [1-4] of 5 simulations\)$/);
 });
 
 describe("of two pods, a preemption takes", () => {

@@ -83,7 +83,7 @@ export async function scenarioOf(change: Change, options: PlanOptions): Promise<
 type Run = { readonly findings: Findings; readonly consequences: readonly Consequence[]; readonly work: number };
 
 async function runOnce(scenario: Scenario, index: number, accepted: readonly string[]): Promise<Run> {
-  const simulation = await simulate(scenario, `plan-${index}`);
+  const simulation = await simulate(scenario, `plan-${index}`, { shufflesPods: index > 0 });
   const workloads = workloadsOf(simulation);
   const findings = findingsOf(simulation, workloads);
   const graded = graderOf(simulation, findings, workloads)(rules);

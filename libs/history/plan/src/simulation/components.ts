@@ -9,9 +9,14 @@ import type { Copy } from "./copy.ts";
 import { Kubelets } from "./kubelets.ts";
 import { externalProvisioners } from "./provisioners.ts";
 import { RefusedCreates } from "./refused-creates.ts";
+import { SchedulingOrder } from "./scheduling-order.ts";
 import { withWebhookOutages } from "./webhook-outages.ts";
 
-export type Components = { readonly kubelets: Kubelets; readonly creates: RefusedCreates };
+export type Components = {
+  readonly kubelets: Kubelets;
+  readonly creates: RefusedCreates;
+  readonly order: SchedulingOrder;
+};
 
 export async function startComponents(
   copy: Copy,
@@ -20,7 +25,8 @@ export async function startComponents(
 ): Promise<Components> {
   const { clock, client, informers, prng, scope } = copy;
   const creates = new RefusedCreates(withWebhookOutages(copy, snapshot), clock);
-  const startControlPlane = prepareControlPlane(copy, { snapshot, client: creates.client, schedulerNames });
+  const order = new SchedulingOrder(copy);
+  const startControlPlane = prepareControlPlane(copy, { snapshot, client: creates.client, schedulerNames, order });
   const kubelets = new Kubelets(copy, snapshot);
   const specs = [endpointSliceController, disruptionController, externalProvisioners(snapshot)];
   for (const spec of specs) declareInformers(informers, spec);
@@ -34,5 +40,5 @@ export async function startComponents(
     decisions: createDecisionLog(),
   };
   for (const spec of specs) runController({ ...unrecorded, clock, client, informers, prng }, scope, spec);
-  return { kubelets, creates };
+  return { kubelets, creates, order };
 }

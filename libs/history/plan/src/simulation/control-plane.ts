@@ -9,6 +9,7 @@ import { silentTelemetry } from "@keelson/sim";
 import type { Snapshot } from "../cluster/snapshot.ts";
 import { horizonMs } from "../limits.ts";
 import type { Copy } from "./copy.ts";
+import type { SchedulingOrder } from "./scheduling-order.ts";
 
 const { nodes, persistentvolumeclaims: claims, persistentvolumes: volumes, controllerrevisions: revisions } = resources;
 
@@ -54,10 +55,12 @@ export type ControlPlaneOptions = {
   readonly client: ApiClient;
   /** The default scheduler stands in for all of them. */
   readonly schedulerNames: ReadonlySet<string>;
+  readonly order: SchedulingOrder;
 };
 
 /** Declares the informers, and returns the function that starts the work once they are in sync. */
-export function prepareControlPlane(copy: Copy, { snapshot, client, schedulerNames }: ControlPlaneOptions): () => void {
+export function prepareControlPlane(copy: Copy, options: ControlPlaneOptions): () => void {
+  const { snapshot, client, schedulerNames, order } = options;
   const { clock, informers, prng, scope } = copy;
   const missing = missingControllers(snapshot);
   const names = Object.keys(controllerNeeds).filter((name) => !missing.includes(name));
@@ -84,7 +87,9 @@ export function prepareControlPlane(copy: Copy, { snapshot, client, schedulerNam
   // Nodes send no heartbeats here. One is silent only if its status says so.
   const patient = { monitorGraceMs: 10 * horizonMs, startupGraceMs: 10 * horizonMs };
   const runControllers = prepareControllers(world, { ...controllers.config, nodes: patient }, tools);
-  const schedule = canSchedule(snapshot) ? prepareScheduler(world, scheduler.config, tools) : undefined;
+  const schedule = canSchedule(snapshot)
+    ? prepareScheduler(world, scheduler.config, { ...tools, followPods: (handler) => order.follow(handler) })
+    : undefined;
   return () => {
     runControllers(scope);
     if (schedule === undefined) bindAnywhere(copy);

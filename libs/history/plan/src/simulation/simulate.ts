@@ -42,17 +42,18 @@ export type Simulation = Gaps & {
   readonly work: number;
 };
 
-export async function simulate(scenario: Scenario, seed: string): Promise<Simulation> {
+/** With `shufflesPods`, the new pods of a change of several objects are scheduled in a random order instead of that of the writes. */
+export async function simulate(scenario: Scenario, seed: string, { shufflesPods = false } = {}): Promise<Simulation> {
   const copy = new Copy(scenario.snapshot, seed);
   try {
     await copy.load();
-    return await run(copy, scenario);
+    return await run(copy, scenario, shufflesPods);
   } finally {
     await copy.stop();
   }
 }
 
-async function run(copy: Copy, scenario: Scenario): Promise<Simulation> {
+async function run(copy: Copy, scenario: Scenario, shufflesPods: boolean): Promise<Simulation> {
   const { snapshot, writes, drain, lostNodes } = scenario;
   const { clock, log } = copy;
   const copied = log.state();
@@ -61,7 +62,7 @@ async function run(copy: Copy, scenario: Scenario): Promise<Simulation> {
     ...writes.flatMap(({ wanted }) => wanted ?? []),
   ];
   const schedulerNames = new Set(objects.flatMap((one) => stringAt(podSpecOf(one), "schedulerName") || []));
-  const { kubelets, creates } = await startComponents(copy, snapshot, schedulerNames);
+  const { kubelets, creates, order } = await startComponents(copy, snapshot, schedulerNames);
   const waitMs = Math.min(quietMsMax, quietMs + objects.reduce((longest, one) => Math.max(longest, delayMsIn(one)), 0));
   const comeToRest = async (writesMax: number): Promise<Rest> => ({
     isAtRest: await copy.comeToRest(waitMs, writesMax),
@@ -73,6 +74,7 @@ async function run(copy: Copy, scenario: Scenario): Promise<Simulation> {
   const gaps = followEndpoints(copy, lostNodes);
   const nodeGroups = nodeGroupsOf(snapshot);
   const addedNodes = startNodeAutoscaler(copy, nodeGroups, lostNodes);
+  if (shufflesPods && writes.length > 1) order.shuffle();
   const replayed = await replayWrites(copy, snapshot, writes);
   const generated = await assumeGenerated(copy, scenario);
   const evictions = drain && (await startDrain(copy, drain));
