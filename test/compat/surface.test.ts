@@ -87,6 +87,16 @@ JSON.stringify(result);`;
   expect(edits.map((_, index) => missing(version(0), version(index + 1)))).toEqual(edits.map(([, , lost]) => lost));
 });
 
+test("a symbol key is recorded without the compiler's number for it", { timeout: 60_000 }, () => {
+  const folder = mkdtempSync(join(tmpdir(), "keelson-types-"));
+  writeFileSync(join(folder, "use.mts"), "export declare function use(one: { [Symbol.toStringTag]: string }): void;");
+  const lines = shapesOf(folder, { libraries: { use: "use.mts" }, commands: {} });
+  rmSync(folder, { recursive: true });
+  expect(lines).toEqual(
+    expect.arrayContaining(["type use use(0) requires {@toStringTag}", "type use use(0).@toStringTag takes string"]),
+  );
+});
+
 test("a tool may gain an optional argument, and no required one", () => {
   const then = linesOfSchema({ properties: { a: { type: "string" } } }, "mcp why");
   const properties = { a: { type: "string" }, b: { type: "integer" } };

@@ -79,15 +79,17 @@ function* members(checker: Checker, type: Type, place: Place): Generator<string>
     yield* flatten(checker, checker.getReturnTypeOfSignature(signature), { ...place, path: `${path}()` });
   }
   const properties = checker.getPropertiesOfType(type).filter(({ name }) => !name.includes("#"));
-  for (const property of properties) {
-    // The compiler's name for a symbol key ends with a number that differs between runs.
-    const name = property.name.replace(/^.*@(\w+)@\d+$/, "@$1");
-    yield* flatten(checker, checker.getTypeOfSymbol(property), { ...place, path: `${path}.${name}` });
-  }
+  for (const property of properties)
+    yield* flatten(checker, checker.getTypeOfSymbol(property), { ...place, path: `${path}.${nameOf(property)}` });
   for (const { valueType } of checker.getIndexInfosOfType(type))
     yield* flatten(checker, valueType, { ...place, path: `${path}.*` });
-  const required = properties.filter(({ flags }) => (flags & SymbolFlags.Optional) === 0).map(({ name }) => name);
+  const required = properties.filter(({ flags }) => (flags & SymbolFlags.Optional) === 0).map(nameOf);
   if (isInput && signatures.length === 0) yield requiresLine(path, required);
+}
+
+/** The compiler's name for a symbol key ends with a number that differs between runs. */
+function nameOf(property: { readonly name: string }): string {
+  return property.name.replace(/^.*@(\w+)@\d+$/, "@$1");
 }
 
 /** `missing` of surface.ts accepts a later line that requires fewer. */
