@@ -126,7 +126,8 @@ async function chooseTime(
   }
   const { timeline, revisions } = only;
   // A store can return to a timeline that it had left. That timeline then seems to have been idle in between.
-  const moreRecent = selected.filter((other) => lastWrittenBy(timeMs, other) > lastWrittenBy(timeMs, timeline));
+  const writtenMs = lastWrittenBy(timeMs, timeline);
+  const moreRecent = selected.filter((other) => lastWrittenBy(timeMs, other) > writtenMs);
   if (moreRecent.length > 0)
     throw whichTimeline(`${when} may be in more than one timeline`, [timeline, ...moreRecent], all);
   if (timeline !== head && !isPastOf(head, timeline, all))
