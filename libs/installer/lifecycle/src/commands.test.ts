@@ -1,6 +1,6 @@
-// Proves that a control plane does not restart on the strength of what was true when its command began.
+// Proves that the commands act on what the store says now, and not on what the machine knew earlier.
 import { expect, test } from "vitest";
-import { reconfigure } from "./commands.ts";
+import { reconfigure, restore } from "./commands.ts";
 import { firstGeneration } from "./generation.ts";
 import type { Step } from "./plan.ts";
 import type { LifecyclePorts, LockAttempt } from "./ports.ts";
@@ -41,4 +41,39 @@ test.each<[string, Cluster, Cluster, string]>([
   await expect(command).rejects.toThrow(reason);
   expect(performed).not.toContainEqual({ kind: "restart" });
   expect(performed.at(-1)).toEqual({ kind: "save-settings", settings });
+});
+
+/** Repeats the takeover on the machine `a`, which remembers an API server at `b`. */
+async function takeOverAgain(members: readonly string[], performed: Step[]): Promise<void> {
+  const ports: Partial<LifecyclePorts> = {
+    machine: async () => ({
+      settings: { ...settings, address: "a", hasTakenOver: true },
+      isRunning: true,
+      memberId: "a",
+      otherControlPlanes: ["b"],
+      newestGeneration: firstGeneration,
+    }),
+    members: async () => members.map((id) => ({ id, name: id, address: id, isLearner: false, isUp: id === "a" })),
+    survey: async () => ({ runningControlPlanes: [], generations: [] }),
+    wallMs: () => 0,
+    newToken: () => "next",
+    say: () => undefined,
+    perform: async (step) => void performed.push(step),
+  };
+  await restore(ports as LifecyclePorts, { kind: "own-data", isTakeover: true });
+}
+
+test("a repeated takeover finishes while the API still lists a former control plane", async () => {
+  const performed: Step[] = [];
+  await takeOverAgain(["a"], performed);
+  expect(performed.map(({ kind }) => kind)).toEqual(["start", "await-api", "notify-nodes", "publish-join-objects"]);
+});
+
+test.each([
+  ["another control plane has joined", ["a", "b"]],
+  ["the store cannot tell whether one has", []],
+])("a repeated takeover is rejected if %s", async (_, members) => {
+  const performed: Step[] = [];
+  await expect(takeOverAgain(members, performed)).rejects.toMatchObject({ code: "machine.not-standby" });
+  expect(performed).toEqual([]);
 });

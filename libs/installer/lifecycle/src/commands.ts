@@ -72,6 +72,7 @@ export async function restore(ports: LifecyclePorts, source: RestoreSource): Pro
   const plan = planRestore({
     machine,
     source,
+    members,
     ...survey,
     nowMs: ports.wallMs(),
     newToken: ports.newToken(),

@@ -1,7 +1,7 @@
 // `keelson restore`: a new generation of the cluster begins on this machine, from a backup or from the machine's own
 // data. Until the last of its steps no other machine can reach it or hear of it, so a failure is rolled back.
 // `keelson takeover` is the same plan with the data of a standby.
-import { isSuperseded, type MachineFacts } from "../facts.ts";
+import { isSuperseded, type MachineFacts, type Member } from "../facts.ts";
 import { type Generation, generationOf, nextGenerationNumber } from "../generation.ts";
 import { type Plan, reject, type Rejection, rollBack, save, type Step } from "../plan.ts";
 import type { RunningStore } from "../ports.ts";
@@ -32,6 +32,8 @@ export type RestoreSource = {
 export type RestoreFacts = {
   readonly machine: MachineFacts;
   readonly source: RestoreSource;
+  /** Of this machine's store. Empty or absent if no member answers. */
+  readonly members?: readonly Member[];
   /** Addresses of other control planes of this machine's cluster, or of the backup's, whose store is running. */
   readonly runningControlPlanes: readonly string[];
   /** As in `Survey`. */
@@ -51,7 +53,7 @@ export function planRestore(facts: RestoreFacts): Plan | Rejection {
   const interrupted = machine.settings?.operation?.kind === "restore" ? machine.settings.operation : undefined;
   const previous = interrupted === undefined ? machine.settings : interrupted.previous;
   const takesOver = source.kind === "own-data" && source.isTakeover === true;
-  const rest = takesOver ? restOfTakeover(machine) : undefined;
+  const rest = takesOver ? restOfTakeover(facts) : undefined;
   if (rest !== undefined) return rest;
   const base = baseOf(previous, facts);
   if ("reason" in base) return base;
@@ -108,10 +110,12 @@ export function obstacleToTakingOver(machine: MachineFacts): Rejection | undefin
 }
 
 /** A takeover that was interrupted after its point of no return has left a control plane, which may not run yet. */
-function restOfTakeover(machine: MachineFacts): Plan | undefined {
+function restOfTakeover({ machine, members = [] }: RestoreFacts): Plan | undefined {
   const { settings, otherControlPlanes } = machine;
   if (settings?.hasTakenOver !== true || settings.operation !== undefined) return undefined;
-  if (otherControlPlanes.length > 0 || isSuperseded(machine)) return undefined;
+  // The store is the better source: the API still lists the former API servers until their leases expire.
+  const others = members.length > 0 ? members.map(({ address }) => address) : otherControlPlanes;
+  if (others.some((address) => address !== settings.address) || isSuperseded(machine)) return undefined;
   return {
     steps: [
       { kind: "start" },
