@@ -46,7 +46,9 @@ test.skipIf(!onPath("kubectl"))(
     await type("certs", "rotate-ca", "--root", first.root, "--token-grace=0s");
     expect(fileOn(standby, "etc/kubernetes/pki/ca.key")).toBe(fileOn(first, "etc/kubernetes/pki/ca.key"));
     outputOf(await lab.kubectl(first, "create", "configmap", "before"), []);
-    expect(await type("status", "--all", "--data-dir", first.dataDir)).toMatch(/standby-2 +standby .* replica /);
+    const statusOfAll = (): Promise<string> => type("status", "--all", "--data-dir", first.dataDir);
+    await expect.poll(statusOfAll, { timeout: 8_000, interval: 1_000 }).not.toContain("CA rotation is unfinished");
+    expect(await statusOfAll()).toMatch(/standby-2 +standby .* replica /);
 
     lab.powerCut(first);
     await type("takeover", "--root", standby.root);

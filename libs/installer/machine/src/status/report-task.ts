@@ -7,6 +7,7 @@ import { type Node, resources } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import { hasStoreMember } from "@keelson/lifecycle";
 import { apiOf } from "../api/api-access.ts";
+import { isUnfinished, readOwnState } from "../rotation/shared-state.ts";
 import { OwnMember } from "../store/own-member.ts";
 import { isCallFailure } from "../store/store-access.ts";
 import { writeOwnEntry } from "../store/store-machines.ts";
@@ -41,8 +42,12 @@ export function publishMachineReport(context: AgentContext): RunningTask {
   let problem: string | undefined;
   let warnings: readonly string[] = [];
   let resyncAtMs = 0;
+  let wasRotating = false;
   const look = async (): Promise<void> => {
-    if (performance.now() >= resyncAtMs) {
+    // The warning about an unfinished CA rotation must end with it, because its advice would start another one.
+    const isRotating = isUnfinished(readOwnState(files));
+    if (performance.now() >= resyncAtMs || isRotating !== wasRotating) {
+      wasRotating = isRotating;
       resyncAtMs = performance.now() + resyncEveryMs;
       published = undefined;
       warnings = (await describe()).warnings.filter((text) => text !== problem);
