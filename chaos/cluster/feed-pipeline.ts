@@ -1,6 +1,6 @@
 // The way of the change feed as users run it: two relays, and a cluster of three NATS servers with default settings and a
 // stream of three replicas. All are plain processes, so one that is killed stays down until it is started.
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { closeSync, cpSync, mkdirSync, openSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -24,6 +24,15 @@ export const streamName = "KEELSON";
 const adminLimitMs = 90_000;
 const requestMs = 2_000;
 
+/**
+ * In NATS 2.10.23 to 2.10.29, the goroutine that sends Raft messages can start before the system account is set. The server
+ * then sends none until it is restarted. With one thread for goroutines, the account is set first.
+ */
+function environmentFor(natsServer: string): NodeJS.ProcessEnv {
+  const version = execFileSync(natsServer, ["--version"], { encoding: "utf8" });
+  return /\bv2\.10\.2[3-9]\b/.test(version) ? { ...process.env, GOMAXPROCS: "1" } : process.env;
+}
+
 type ServerReport = {
   readonly account_details?: readonly {
     readonly stream_detail?: readonly { readonly state: { readonly last_seq: number } }[];
@@ -34,10 +43,12 @@ export class FeedPipeline {
   readonly servers = ["nats-1", "nats-2", "nats-3"];
   readonly relays = ["relay-1", "relay-2"];
   readonly #options: FeedPipelineOptions;
+  readonly #environment: NodeJS.ProcessEnv;
   readonly #running = new Map<string, ChildProcess>();
 
   constructor(options: FeedPipelineOptions) {
     this.#options = options;
+    this.#environment = environmentFor(options.natsServer);
     mkdirSync(options.directory, { recursive: true });
   }
 
@@ -56,7 +67,7 @@ export class FeedPipeline {
     for (const name of names) {
       const [program = "", ...words] = this.servers.includes(name) ? this.#serverCommand(name) : this.#relayCommand();
       const log = openSync(join(this.#options.directory, `${name}.log`), "a");
-      this.#running.set(name, spawn(program, words, { stdio: ["ignore", log, log] }));
+      this.#running.set(name, spawn(program, words, { stdio: ["ignore", log, log], env: this.#environment }));
       closeSync(log);
     }
   }
