@@ -1,7 +1,7 @@
 // The data of a deleted local volume comes back with `keelson undo`, on a node with real containers. No other claim gets
 // it, and it goes when the disk is short or the history has moved on.
 import { rmSync } from "node:fs";
-import { mirrorAnnotation, type Pod } from "@keelson/api";
+import { isMirrorPod, mirrorAnnotation, type Pod } from "@keelson/api";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
   cliMain,
@@ -115,12 +115,13 @@ describe.skipIf(problem !== undefined)(
     }, 120_000);
 
     test("is at first where Velero looks for it, and every running pod has the directory that Velero expects", async () => {
-      const { items } = JSON.parse(
-        await kubectl("get", "pods", "-A", "--field-selector=status.phase=Running", "-o", "json"),
-      );
-      const uids = (items as readonly Pod[]).map(
-        ({ metadata }) => metadata.annotations?.[mirrorAnnotation] ?? metadata.uid,
-      );
+      // The components' mirror pods get their status some seconds after the kubelet's start.
+      const allRunning = async (): Promise<readonly Pod[] | false> => {
+        const pods: readonly Pod[] = JSON.parse(await kubectl("get", "pods", "-A", "-o", "json")).items;
+        return pods.some(isMirrorPod) && pods.every(({ status }) => status?.phase === "Running") && pods;
+      };
+      const pods = await eventually("all pods to run", allRunning, 30_000);
+      const uids = pods.map(({ metadata }) => metadata.annotations?.[mirrorAnnotation] ?? metadata.uid);
       expect(uids.length).toBeGreaterThan(1);
       expect((await onNode("ls /var/lib/kubelet/pods")).split("\n")).toEqual(expect.arrayContaining(uids));
       expect(await onNode(`cat /var/lib/kubelet/pods/*/volumes/*/${await volumeName()}/file`)).toBe("precious");
