@@ -6,8 +6,9 @@ import { productVersion } from "@keelson/adapters/node";
 import { type Node, resources } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import { hasStoreMember } from "@keelson/lifecycle";
+import { textOf } from "@keelson/pki";
 import { apiOf } from "../api/api-access.ts";
-import { isUnfinished, readOwnState } from "../rotation/shared-state.ts";
+import { machinePki } from "../pki/shared-keys.ts";
 import { OwnMember } from "../store/own-member.ts";
 import { isCallFailure } from "../store/store-access.ts";
 import { writeOwnEntry } from "../store/store-machines.ts";
@@ -42,12 +43,12 @@ export function publishMachineReport(context: AgentContext): RunningTask {
   let problem: string | undefined;
   let warnings: readonly string[] = [];
   let resyncAtMs = 0;
-  let wasRotating = false;
+  let knownRotation: string | undefined;
   const look = async (): Promise<void> => {
     // The warning about an unfinished CA rotation must end with it, because its advice would start another one.
-    const isRotating = isUnfinished(readOwnState(files));
-    if (performance.now() >= resyncAtMs || isRotating !== wasRotating) {
-      wasRotating = isRotating;
+    const rotation = textOf(machinePki(files).rotationFile);
+    if (performance.now() >= resyncAtMs || rotation !== knownRotation) {
+      knownRotation = rotation;
       resyncAtMs = performance.now() + resyncEveryMs;
       published = undefined;
       warnings = (await describe()).warnings.filter((text) => text !== problem);
