@@ -252,7 +252,7 @@ const bugs: readonly ClusterBug[] = [
         replace: "",
       },
     ],
-    narrow: stale,
+    narrow: { ...calm, lateStatusMs: 6_000 },
   },
   {
     name: "leads-with-old-views",
