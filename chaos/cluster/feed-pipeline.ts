@@ -1,5 +1,5 @@
-// The way of the change feed as users run it: two relays, and a cluster of three NATS servers with default settings and a
-// stream of three replicas. All are plain processes, so one that is killed stays down until it is started.
+// The way of the change feed as users run it: two relays, and a cluster of three NATS servers with a stream of three
+// replicas. All are plain processes, so one that is killed stays down until it is started.
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { closeSync, cpSync, mkdirSync, openSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -26,7 +26,7 @@ const requestMs = 2_000;
 
 /**
  * In NATS 2.10.23 to 2.10.29, the goroutine that sends Raft messages can start before the system account is set. The server
- * then sends none until it is restarted. With one thread for goroutines, the account is set first.
+ * then sends none until it is restarted. With one thread for goroutines, that order is rare.
  */
 function environmentFor(natsServer: string): NodeJS.ProcessEnv {
   const version = execFileSync(natsServer, ["--version"], { encoding: "utf8" });
