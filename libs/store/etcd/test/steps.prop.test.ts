@@ -19,7 +19,9 @@ import {
 import { measureEventsInSteps } from "../src/watch-events.ts";
 import { Harness, key, rangeRequest } from "./harness.ts";
 
-const seeds = 8;
+const seedsMin = 8;
+/** Further histories run until every case is reached. A moved value takes format 3 and small steps: about one history in seven. */
+const seedsMax = 64;
 const entriesPerSeed = 70;
 const leaseIds = [1n, 2n, 3n];
 const everything = { key: key("\0"), rangeEnd: key("\0") };
@@ -29,8 +31,10 @@ const reached = new Map<string, number>();
 const reach = (name: (typeof cases)[number]): void => void reached.set(name, (reached.get(name) ?? 0) + 1);
 
 test("a state that pauses, crashes and is dumped within entries equals one that never pauses", async () => {
-  for (let seed = 1; seed <= seeds; seed++) await new Twins(seed).run();
-  expect(cases.filter((name) => !reached.has(name))).toEqual([]);
+  const missing = () => cases.filter((name) => !reached.has(name));
+  for (let seed = 1; seed <= seedsMin || (seed <= seedsMax && missing().length > 0); seed++)
+    await new Twins(seed).run();
+  expect(missing()).toEqual([]);
 }, 120_000);
 
 class Twins {
