@@ -4,7 +4,7 @@
 import type { Job, Pod } from "@keelson/api";
 import { matchFailurePolicy } from "./failure-policy.ts";
 import { completionIndex, parseIndexes } from "./indexes.ts";
-import { finishedAtMs, retryDelayMs } from "./retry.ts";
+import { type Backoff, finishedAtMs, retryDelayMs } from "./retry.ts";
 import { hasFailed, isTracked } from "./tally.ts";
 
 const failuresAnnotation = "batch.kubernetes.io/job-index-failure-count";
@@ -49,8 +49,8 @@ export function indexFailures(job: Job, { pods, active, completed }: Known): Ind
 }
 
 /** When a failed pod may be replaced: after 10 s, doubled with each failure of its index. */
-export function indexRetryAtMs(pod: Pod): number {
-  return finishedAtMs(pod) + retryDelayMs(allFailures(pod) + 1);
+export function indexRetryAtMs(pod: Pod, { seenMs }: Backoff): number {
+  return (seenMs.get(pod.metadata.uid ?? "") ?? finishedAtMs(pod)) + retryDelayMs(allFailures(pod) + 1);
 }
 
 /** The failure count annotations for an index's next pod. */

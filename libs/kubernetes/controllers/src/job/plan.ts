@@ -63,7 +63,7 @@ export function planJob(view: ObjectView, key: ObjectKey, context: PlanContext):
     );
     return { steps, why: steps.length === 0 ? "" : "has finished: removes the finalizers of its pods" };
   }
-  const memory = backoffOf(job, claims.mine, context.memory);
+  const memory = backoffOf(job, claims.mine, context);
   if (claims.actions.length > 0)
     return { steps: [claims.actions], memory, why: `${claims.actions.length} pods to adopt or release` };
   const isIndexed = job.spec.completionMode === "Indexed";
@@ -288,7 +288,7 @@ function freeIndexes(facts: Facts, count: number): FreeIndexes {
   for (let index = 0; index < (job.spec.completions ?? 0) && free.length < count; index++) {
     if (completed.has(index) || taken.has(index) || failures?.failed.has(index) === true) continue;
     const before = failures?.last.get(index);
-    const dueMs = before === undefined ? 0 : indexRetryAtMs(before);
+    const dueMs = before === undefined ? 0 : indexRetryAtMs(before, facts.backoff);
     if (dueMs <= context.nowMs) free.push(index);
     else retryMs = Math.min(retryMs ?? dueMs, dueMs);
   }

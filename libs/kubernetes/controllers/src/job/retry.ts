@@ -1,5 +1,5 @@
 // The backoff before a Job replaces a failed pod.
-import { parseTime, type Job, type Pod } from "@keelson/api";
+import { parseTime, type Job, type PlanContext, type Pod } from "@keelson/api";
 import { backoffMs } from "@keelson/base";
 import { createdMs, isTerminating, podCondition } from "../shared/pods.ts";
 import { hasFailed, isTracked } from "./tally.ts";
@@ -14,29 +14,40 @@ export type Backoff = {
   readonly jobUid: string | undefined;
   /** Pod UIDs and finish times, the latest last. */
   readonly failures: readonly (readonly [uid: string, atMs: number])[];
+  /** By pod UID: when this controller saw a failure that was dated in its future. The delay then counts from there. */
+  readonly seenMs: ReadonlyMap<string, number>;
 };
 
 /** Adds the failures among `pods` to those in `memory`. */
-export function backoffOf(job: Job, pods: readonly Pod[], memory: unknown): Backoff {
+export function backoffOf(job: Job, pods: readonly Pod[], { memory, nowMs }: PlanContext): Backoff {
   const jobUid = job.metadata.uid;
-  const before = memory as Backoff | undefined;
-  const failures = new Map(before !== undefined && before.jobUid === jobUid ? before.failures : []);
+  const remembered = memory as Backoff | undefined;
+  const before = remembered?.jobUid === jobUid ? remembered : undefined;
+  const failed = new Map<string, number>();
   let succeededMs = 0;
   for (const pod of pods) {
     const { uid = "" } = pod.metadata;
     // A terminating pod without the finalizer is already known, or the Job itself deleted it.
     const counts = isTracked(pod) || !isTerminating(pod);
     if (pod.status?.phase === "Succeeded") succeededMs = Math.max(succeededMs, finishedAtMs(pod));
-    else if (counts && hasFailed(job, pod) && !failures.has(uid)) failures.set(uid, finishedAtMs(pod));
+    else if (counts && hasFailed(job, pod)) failed.set(uid, finishedAtMs(pod));
   }
+  const reported = [...failed, ...(before?.failures ?? [])];
+  const seenMs = new Map<string, number>();
+  for (const [uid, atMs] of reported) {
+    const earlierMs = before?.seenMs.get(uid);
+    if (atMs > nowMs || earlierMs !== undefined) seenMs.set(uid, Math.min(earlierMs ?? nowMs, nowMs));
+  }
+  // A failure keeps the time that was reported first.
+  const failures = new Map(reported);
   const recent = [...failures].filter(([, atMs]) => atMs >= succeededMs).sort(([, a], [, b]) => a - b);
-  return { jobUid, failures: recent.slice(-failuresMax) };
+  return { jobUid, failures: recent.slice(-failuresMax), seenMs };
 }
 
 /** When the next pod may start; undefined if there was no failure. */
-export function retryAtMs({ failures }: Backoff): number | undefined {
-  const [, lastMs] = failures.at(-1) ?? [];
-  return lastMs === undefined ? undefined : lastMs + retryDelayMs(failures.length);
+export function retryAtMs({ failures, seenMs }: Backoff): number | undefined {
+  if (failures.length === 0) return undefined;
+  return Math.max(...failures.map(([uid, atMs]) => seenMs.get(uid) ?? atMs)) + retryDelayMs(failures.length);
 }
 
 /** 10 s after the first failure, doubled with each further one, ten minutes at most. */
