@@ -1,6 +1,6 @@
 // Tests when a Job replaces a failed pod, also if the failure was dated by a clock that is ahead of the controller's.
 import { describe, expect, it } from "vitest";
-import { formatTime } from "@keelson/api";
+import { formatTime, type Job, type Pod } from "@keelson/api";
 import { contextAt, tableView } from "../../test/table-view.ts";
 import { jobController } from "./controller.ts";
 import { indexAnnotation } from "./indexes.ts";
@@ -9,15 +9,16 @@ import { trackingFinalizer } from "./tally.ts";
 
 const startMs = contextAt().nowMs;
 const hourMs = 3_600_000;
+const container = { name: "c", image: "work", imageID: "", ready: false, restartCount: 0 };
 
-const jobWith = (spec) => ({
+const jobWith = (spec: Partial<NonNullable<Job["spec"]>>): Job => ({
   apiVersion: "batch/v1",
   kind: "Job",
   metadata: { name: "work", namespace: "a", uid: "job-1" },
   spec: { completions: 1, selector: { matchLabels: { job: "work" } }, template: { spec: { containers: [] } }, ...spec },
 });
 
-const failedPod = (name, finishedMs) => ({
+const failedPod = (name: string, finishedMs: number): Pod => ({
   apiVersion: "v1",
   kind: "Pod",
   metadata: {
@@ -32,14 +33,14 @@ const failedPod = (name, finishedMs) => ({
   spec: { containers: [] },
   status: {
     phase: "Failed",
-    containerStatuses: [{ name: "c", state: { terminated: { exitCode: 1, finishedAt: formatTime(finishedMs) } } }],
+    containerStatuses: [{ ...container, state: { terminated: { exitCode: 1, finishedAt: formatTime(finishedMs) } } }],
   },
 });
 
 /** Each call is one reconciliation, with the memory of the one before. It gives "creates", or the time of the next. */
-function controllerOf(job) {
-  let memory;
-  return (nowMs, pods) => {
+function controllerOf(job: Job) {
+  let memory: unknown;
+  return (nowMs: number, pods: readonly Pod[]) => {
     const view = tableView([job, ...pods], { indexes: jobController.indexes });
     const plan = planJob(view, "a/work", contextAt(nowMs, { memory }));
     memory = plan.memory;
