@@ -2,7 +2,7 @@
 // that go out at once, bounded headers and bodies, no ambiguous framing, and a stop that ends what is open.
 import { once } from "node:events";
 import { connect } from "node:http2";
-import { type AddressInfo, createServer } from "node:net";
+import { type AddressInfo, createConnection, createServer } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { text, utf8 } from "@keelson/base";
 import type { HttpHandler, HttpListener, HttpOrigin } from "@keelson/ports";
@@ -284,6 +284,44 @@ describe("a request that asks to leave HTTP", () => {
     const answer = await origin.upgrade(ask);
     if (answer.switched) throw new Error("the server switched protocols");
     expect([answer.response.status, await bodyOf(answer.response.body)]).toEqual([403, "no"]);
+    origin.close();
+  });
+
+  it.each(["before", "after"])(
+    "tells its handler of a client that left %s the head of a quiet answer",
+    async (when) => {
+      const hasLeft = Promise.withResolvers<void>();
+      const onClose = vi.fn<() => void>();
+      // Unlike one with TLS, a plain connection stays half open when its client closes it.
+      listener = await createNodeHttpServer().listen(
+        { address: "127.0.0.1:0", tls: undefined },
+        async (_request, response) => {
+          response.onClose(onClose);
+          if (when === "before") await hasLeft.promise;
+          response.head(200, {}, { flush: true });
+        },
+      );
+      const socket = createConnection({ host: "127.0.0.1", port: Number(listener.address.split(":")[1]) });
+      socket
+        .on("error", () => undefined)
+        .write("GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n");
+      if (when === "after") await once(socket, "data").then(() => socket.write("unread"));
+      socket.resume().end(() => setTimeout(hasLeft.resolve, 20));
+      await vi.waitFor(() => expect(onClose).toHaveBeenCalledOnce(), { timeout: 3_000 });
+      socket.destroy();
+    },
+  );
+
+  it("gets an ordinary answer that is larger than the connection's buffers", async () => {
+    const url = await serve(async (_request, response) => {
+      response.head(200, {});
+      for (let i = 0; i < 4; i++) if (!response.write(new Uint8Array(1_000_000))) await response.drained();
+      response.end();
+    });
+    const origin = createNodeHttpClient().origin(url, pki.client);
+    const answer = await origin.upgrade(ask);
+    if (answer.switched) throw new Error("the server switched protocols");
+    expect((await bodyOf(answer.response.body)).length).toBe(4_000_000);
     origin.close();
   });
 

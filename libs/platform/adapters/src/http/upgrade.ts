@@ -1,8 +1,9 @@
 // HTTP/1.1 upgrade requests. They go to the same handler as other requests. The connection is handed over only if the
 // handler switches protocols; otherwise its response is sent and the connection is closed.
 import { createHash } from "node:crypto";
-import type { IncomingMessage } from "node:http";
+import type { IncomingMessage, ServerResponse as NodeResponse } from "node:http";
 import type { Server, Socket } from "node:net";
+import { finished } from "node:stream";
 import { emptyBytes } from "@keelson/base";
 import type { HttpHandler, HttpHeaders } from "@keelson/ports";
 import { byteStreamOf } from "./byte-stream.ts";
@@ -39,7 +40,7 @@ export function serveUpgrades(server: Server, handler: HttpHandler): void {
  * The response to an upgrade request, which closes the connection when it ends. If the request was pipelined behind one
  * that is still being answered, the connection is closed at once and there is no response.
  */
-export function responseOn(request: IncomingMessage, socket: Socket): InstanceType<typeof ServerResponse> | undefined {
+export function responseOn(request: IncomingMessage, socket: Socket): NodeResponse | undefined {
   socket.on("error", () => undefined);
   socket.setTimeout(0);
   socket.setKeepAlive(true, streamKeepAliveMs);
@@ -52,7 +53,27 @@ export function responseOn(request: IncomingMessage, socket: Socket): InstanceTy
     return undefined;
   }
   response.once("finish", () => socket.end());
+  forwardDrain(socket, response);
+  endWithClient(socket, response);
   return response;
+}
+
+/** Node's server passes a socket's `drain` on to its response, but no longer once the request asks for an upgrade. */
+function forwardDrain(socket: Socket, response: NodeResponse): void {
+  Object.defineProperty(response, "writableNeedDrain", { get: () => socket.writableNeedDrain });
+  socket.on("drain", () => response.socket === socket && response.emit("drain"));
+}
+
+/**
+ * After the head of an ordinary response, no other protocol will read the socket. This reads it instead, so that the
+ * response closes when the client leaves, even if there is nothing to write.
+ */
+function endWithClient(socket: Socket, response: NodeResponse): void {
+  const writeHead = response.writeHead.bind(response) as (...head: unknown[]) => NodeResponse;
+  response.writeHead = (...head: unknown[]) => {
+    finished(socket.resume(), { writable: false }, () => socket.end());
+    return writeHead(...head);
+  };
 }
 
 async function* noPieces(): AsyncGenerator<Uint8Array> {}

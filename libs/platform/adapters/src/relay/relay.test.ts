@@ -73,3 +73,14 @@ test("the name that a client asks for decides about the certificate; HTTP/2 beco
   expect(await readAll(stream)).toBe("1.1 a.example /x?y");
   session.close();
 });
+
+test("a large response reaches a client whose upgrade the backend has ignored", async () => {
+  const page = "x".repeat(4_000_000);
+  const { listener } = await startRelay(
+    await startServer(createHttpServer((_request, response) => response.end(page))),
+  );
+  const headers = { connection: "Upgrade", upgrade: "websocket" };
+  const sent = request(`http://${listener.address}/`, { headers, agent: false });
+  const [answer] = await once(sent.end(), "response");
+  expect((await readAll(answer)).length).toBe(page.length);
+});
