@@ -126,6 +126,8 @@ describe("lifecycle commands", { timeout: 400_000 }, () => {
       expect(await on(m2, "restore", `${backup}.damaged`)).toMatchObject(failure("backup.damaged"));
       const restored = await on(m2, "restore", "--json", source === "a backup" ? backup : "--force-new-cluster");
       expect(restored).toMatchObject({ code: 0, err: "" });
+      expect(await on(m1, "upgrade")).toMatchObject(failure("restored on another machine"));
+      expect(await status(m1), "its agent was not started").not.toMatch(/restored on another machine/);
       for (const machine of [m1, m3]) lab.boot(machine);
       for (const machine of [m1, m3]) {
         await eventually("a stop", async () => /restored on another machine/.test(await status(machine)), 60_000);
@@ -137,6 +139,8 @@ describe("lifecycle commands", { timeout: 400_000 }, () => {
         await lab.join(machine, JSON.parse(restored.out).join.controlPlane);
       }
       expect(await members(m1)).toBe(3);
+      lab.powerCut(m3);
+      expect(await on(m3, "upgrade")).toMatchObject({ code: 0, out: expect.not.stringContaining("not known") });
       const pod = `pod-${source.length}`;
       await lab.kubectl(m3, "run", pod, "--image=web");
       expect(await lab.kubectl(m3, "wait", `pod/${pod}`, "--for=condition=Ready", "--timeout=90s")).toMatchObject({

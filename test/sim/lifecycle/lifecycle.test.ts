@@ -47,6 +47,11 @@ test("a worker that is off during a takeover follows later, without broadcasts",
   expect(worker.agent?.hosts).toEqual([standby.address]);
 });
 
+test("an upgrade does not start a stopped control plane from before a restore", async () => {
+  const seed = 188_793_068;
+  expect((await runLifecycleModel(seed, generateLifecycleOptions(seed))).violation).toBeUndefined();
+});
+
 test("random commands, several at once", async () => {
   const seen = new Set<string>();
   for (let seed = 1; seed <= 200; seed++) {

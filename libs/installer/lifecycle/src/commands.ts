@@ -11,7 +11,7 @@ import { planRestore, type RestoreSource } from "./plans/restore.ts";
 import type { LifecyclePorts, LockAttempt } from "./ports.ts";
 import type { Release } from "./release.ts";
 import { runPlan } from "./run-plan.ts";
-import { hasStoreMember, type MachineSettings } from "./settings.ts";
+import { clusterIdOf, hasStoreMember, type MachineSettings } from "./settings.ts";
 
 export async function join(ports: LifecyclePorts, wanted: MachineSettings): Promise<void> {
   const machine = await ports.machine();
@@ -42,7 +42,7 @@ export async function reset(ports: LifecyclePorts, force: boolean): Promise<void
 
 /** `installed`: given where a rollout has selected another release, which it replaces. */
 export async function upgrade(ports: LifecyclePorts, installed?: Release): Promise<void> {
-  const machine = await ports.machine();
+  const machine = await observeBeforeStart(ports);
   await runLocked(ports, { settings: lockerOf(machine), waitMs: 0 }, (store) =>
     Promise.resolve(planUpgrade({ machine, store }, installed)),
   );
@@ -52,7 +52,7 @@ export async function reconfigure(
   ports: LifecyclePorts,
   change: (settings: MachineSettings) => MachineSettings,
 ): Promise<void> {
-  const machine = await ports.machine();
+  const machine = await observeBeforeStart(ports);
   if (machine.settings !== undefined) await ports.preflight(changedSettings(machine.settings, change), true);
   await runLocked(ports, { settings: lockerOf(machine), waitMs: 0 }, (store) =>
     Promise.resolve(planReconfigure({ machine, store }, change)),
@@ -84,6 +84,18 @@ export async function restore(ports: LifecyclePorts, source: RestoreSource): Pro
   if (!("reason" in plan) && source.kind === "own-data" && machine.settings?.isStandby === true)
     await ports.preflight(source.change?.(machine.settings) ?? machine.settings, true);
   await runPlan(ports, plan);
+}
+
+/** A machine whose service is stopped has heard of no restore since, so this asks the machines within reach. */
+async function observeBeforeStart(ports: LifecyclePorts): Promise<MachineFacts> {
+  const machine = await ports.machine();
+  const { settings, isRunning, otherControlPlanes } = machine;
+  if (isRunning || settings === undefined || !hasStoreMember(settings) || isSuperseded(machine)) return machine;
+  const { generations } = await ports.survey([...otherControlPlanes, ...(settings.cluster.formerControlPlanes ?? [])]);
+  const informed = generations
+    .filter(({ cluster }) => cluster === clusterIdOf(settings.cluster))
+    .map((newestGeneration) => ({ ...machine, newestGeneration }));
+  return informed.find(isSuperseded) ?? machine;
 }
 
 /** `name`: of the Node in question; this machine's by default. */

@@ -28,7 +28,8 @@ export type Survey = {
   readonly runningControlPlanes: readonly string[];
   /** The members that have told their revision, with standbys and this machine's own. */
   readonly stores?: readonly RunningStore[];
-  readonly generations: readonly Generation[];
+  /** Also those of other clusters with the same CA. `cluster` is the ID that tells them apart. */
+  readonly generations: readonly (Generation & { readonly cluster?: string })[];
 };
 
 export type LifecyclePorts = {

@@ -1,8 +1,9 @@
 // The ports of `@keelson/lifecycle` on a real machine.
 import { randomBytes } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { AppError, must } from "@keelson/base";
-import type { LifecyclePorts, MachineSettings, Step } from "@keelson/lifecycle";
+import { AppError, messageOf, must } from "@keelson/base";
+import type { LifecyclePorts, MachineSettings, Step, Survey } from "@keelson/lifecycle";
 import type { RpcChannel } from "@keelson/ports";
 import { apiAt, retrying } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
@@ -34,7 +35,7 @@ export type LifecycleInputs = MachineInputs &
     readonly ignored?: readonly string[];
     /** Returns the files that the command will write for the flags in these settings. The preflight checks call it. */
     readonly incomingFiles?: (wanted: MachineSettings) => Promise<FileContents>;
-    /** For a restore: this machine's address, and the clusters to look for. */
+    /** For a restore: this machine's address, and the clusters to look for. By default its own. */
     readonly surveyed?: { readonly address: string; readonly clusters: readonly ClusterTrust[] };
   };
 
@@ -78,6 +79,15 @@ export function lifecyclePorts(files: MachineFiles, inputs: LifecycleInputs): Li
   const store = (): StoreAccess => ({ hosts: [...hosts], tls: credentials.store() });
   const withCluster = withApi(() => servers.map((server) => `https://${server}`), credentials);
   const withOwn = withApi(() => [frontUrl(loadSettings(files.settings))], credentialsOnDisk(files));
+  // A failure must not keep a machine from being repaired. Its agent stops by itself when it hears of a restore.
+  const surveyOwnCluster = async (addresses: readonly string[]): Promise<Survey> => {
+    const { address } = must(settings, "a machine that surveys its own cluster has settings");
+    return await survey(
+      address,
+      [{ ca: readFileSync(files.pki("ca.crt"), "utf8"), store: credentials.store() }],
+      addresses,
+    );
+  };
   let lock: ClusterLockAttempt | undefined;
   // Without the lock, only the rollback of a join that began without quorum gets here. It removes its own member.
   const confirmLock = (channel: RpcChannel): Promise<void> =>
@@ -138,8 +148,12 @@ export function lifecyclePorts(files: MachineFiles, inputs: LifecycleInputs): Li
       ),
     nodeDeletionProblem: (name) => withCluster((client) => nodeDeletionProblem(client, name)),
     survey: (addresses) => {
-      const { address, clusters } = must(inputs.surveyed, "a restore says what to look for");
-      return survey(address, clusters, addresses);
+      const { surveyed } = inputs;
+      if (surveyed !== undefined) return survey(surveyed.address, surveyed.clusters, addresses);
+      return surveyOwnCluster(addresses).catch((error: unknown) => {
+        say(`warning: it is not known whether the cluster was restored elsewhere: ${messageOf(error)}`);
+        return { runningControlPlanes: [], generations: [] };
+      });
     },
     perform: async (step) => {
       const text = progress[step.kind];

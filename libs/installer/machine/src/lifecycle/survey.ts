@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Generation, Survey } from "@keelson/lifecycle";
+import type { GenerationRecord, Survey } from "@keelson/lifecycle";
 import type { RunningStore } from "@keelson/lifecycle/internal";
 import { certificatesIn } from "@keelson/pki";
 import type { TlsMaterial } from "@keelson/ports";
@@ -27,7 +27,7 @@ export async function survey(
   const ca = clusters.map((cluster) => cluster.ca).join("\n");
   const hosts = new Set(known.filter((host) => host !== address));
   const withoutApi = new Set<string>();
-  const generations: Generation[] = [];
+  const generations: GenerationRecord[] = [];
   const discovery = new PeerDiscovery({
     address,
     isAgent: false,
