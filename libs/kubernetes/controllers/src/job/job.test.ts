@@ -2,34 +2,10 @@
 // podFailurePolicy treats failed pods.
 import { describe, expect, it } from "vitest";
 import { resources, type Job, type Pod } from "@keelson/api";
+import { job, pod } from "../../test/job-objects.ts";
 import { contextAt, tableView } from "../../test/table-view.ts";
 import { jobController } from "./controller.ts";
 import { planJob } from "./plan.ts";
-import { trackingFinalizer } from "./tally.ts";
-
-const job = (more: Partial<Job["metadata"]> = {}, status: Job["status"] = {}): Job => ({
-  apiVersion: "batch/v1",
-  kind: "Job",
-  metadata: { name: "work", namespace: "a", uid: "job-1", ...more },
-  spec: { completions: 1, selector: { matchLabels: { job: "work" } }, template: { spec: { containers: [] } } },
-  status,
-});
-
-const pod = (name: string, ownerUid = "job-1", more: Partial<Pod["metadata"]> = {}): Pod => ({
-  apiVersion: "v1",
-  kind: "Pod",
-  metadata: {
-    name,
-    namespace: "a",
-    uid: name,
-    resourceVersion: "50",
-    labels: { job: "work" },
-    finalizers: [trackingFinalizer],
-    ownerReferences: [{ apiVersion: "batch/v1", kind: "Job", name: "work", uid: ownerUid, controller: true }],
-    ...more,
-  },
-  spec: { containers: [] },
-});
 
 const plan = (objects: readonly (Job | Pod)[], options: { revision?: number; gone?: readonly string[] } = {}) =>
   planJob(tableView(objects, { indexes: jobController.indexes, ...options }), "a/work", contextAt());

@@ -1,36 +1,20 @@
 // Tests when a Job replaces a failed pod, also if the failure was dated by a clock that is ahead of the controller's.
 import { describe, expect, it } from "vitest";
 import { formatTime, type Job, type Pod } from "@keelson/api";
+import { job, pod } from "../../test/job-objects.ts";
 import { contextAt, tableView } from "../../test/table-view.ts";
 import { jobController } from "./controller.ts";
 import { indexAnnotation } from "./indexes.ts";
 import { planJob } from "./plan.ts";
-import { trackingFinalizer } from "./tally.ts";
 
 const startMs = contextAt().nowMs;
 const hourMs = 3_600_000;
 const container = { name: "c", image: "work", imageID: "", ready: false, restartCount: 0 };
 
-const jobWith = (spec: Partial<NonNullable<Job["spec"]>>): Job => ({
-  apiVersion: "batch/v1",
-  kind: "Job",
-  metadata: { name: "work", namespace: "a", uid: "job-1" },
-  spec: { completions: 1, selector: { matchLabels: { job: "work" } }, template: { spec: { containers: [] } }, ...spec },
-});
+const jobWith = (spec: object): Job => ({ ...job(), spec: { ...job().spec, ...spec } as Job["spec"] });
 
 const failedPod = (name: string, finishedMs: number): Pod => ({
-  apiVersion: "v1",
-  kind: "Pod",
-  metadata: {
-    name,
-    namespace: "a",
-    uid: name,
-    labels: { job: "work" },
-    annotations: { [indexAnnotation]: "0" },
-    finalizers: [trackingFinalizer],
-    ownerReferences: [{ apiVersion: "batch/v1", kind: "Job", name: "work", uid: "job-1", controller: true }],
-  },
-  spec: { containers: [] },
+  ...pod(name, "job-1", { annotations: { [indexAnnotation]: "0" } }),
   status: {
     phase: "Failed",
     containerStatuses: [{ ...container, state: { terminated: { exitCode: 1, finishedAt: formatTime(finishedMs) } } }],
@@ -38,10 +22,10 @@ const failedPod = (name: string, finishedMs: number): Pod => ({
 });
 
 /** Each call is one reconciliation, with the memory of the one before. It gives "creates", or the time of the next. */
-function controllerOf(job: Job) {
+function controllerOf(owner: Job) {
   let memory: unknown;
   return (nowMs: number, pods: readonly Pod[]) => {
-    const view = tableView([job, ...pods], { indexes: jobController.indexes });
+    const view = tableView([owner, ...pods], { indexes: jobController.indexes });
     const plan = planJob(view, "a/work", contextAt(nowMs, { memory }));
     memory = plan.memory;
     return plan.steps.flat().some(({ verb }) => verb === "create") ? "creates" : plan.wakeAtMs;
