@@ -1,9 +1,8 @@
 // The ports of `@keelson/lifecycle` on a real machine.
 import { randomBytes } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { AppError, messageOf, must } from "@keelson/base";
-import type { LifecyclePorts, MachineSettings, Step, Survey } from "@keelson/lifecycle";
+import { AppError } from "@keelson/base";
+import type { LifecyclePorts, MachineSettings, Step } from "@keelson/lifecycle";
 import type { RpcChannel } from "@keelson/ports";
 import { apiAt, retrying } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
@@ -24,7 +23,7 @@ import { type Credentials, credentialsOnDisk } from "./credentials.ts";
 import { machineFacts, otherControlPlanes } from "./machine-facts.ts";
 import { type MachineInputs, performMachineStep } from "./machine-steps.ts";
 import { reportingWait } from "./still-waiting.ts";
-import { type ClusterTrust, survey } from "./survey.ts";
+import { type ClusterTrust, survey, surveyOwnCluster } from "./survey.ts";
 
 export type LifecycleInputs = MachineInputs &
   Pick<ApiInputs, "publishJoinObjects"> & {
@@ -71,7 +70,7 @@ const progress: Partial<Record<Step["kind"], string>> = {
 };
 
 export function lifecyclePorts(files: MachineFiles, inputs: LifecycleInputs): LifecyclePorts {
-  const { say, credentials = credentialsOnDisk(files) } = inputs;
+  const { say, surveyed, credentials = credentialsOnDisk(files) } = inputs;
   // Read once: a plan may remove the files before its last call.
   const settings = inputs.wanted ?? findSettings(files.settings);
   const servers = settings === undefined ? [] : knownApiServers(files, settings);
@@ -79,15 +78,6 @@ export function lifecyclePorts(files: MachineFiles, inputs: LifecycleInputs): Li
   const store = (): StoreAccess => ({ hosts: [...hosts], tls: credentials.store() });
   const withCluster = withApi(() => servers.map((server) => `https://${server}`), credentials);
   const withOwn = withApi(() => [frontUrl(loadSettings(files.settings))], credentialsOnDisk(files));
-  // A failure must not keep a machine from being repaired. Its agent stops by itself when it hears of a restore.
-  const surveyOwnCluster = async (addresses: readonly string[]): Promise<Survey> => {
-    const { address } = must(settings, "a machine that surveys its own cluster has settings");
-    return await survey(
-      address,
-      [{ ca: readFileSync(files.pki("ca.crt"), "utf8"), store: credentials.store() }],
-      addresses,
-    );
-  };
   let lock: ClusterLockAttempt | undefined;
   // Without the lock, only the rollback of a join that began without quorum gets here. It removes its own member.
   const confirmLock = (channel: RpcChannel): Promise<void> =>
@@ -147,14 +137,10 @@ export function lifecyclePorts(files: MachineFiles, inputs: LifecycleInputs): Li
         nodeLimitMs,
       ),
     nodeDeletionProblem: (name) => withCluster((client) => nodeDeletionProblem(client, name)),
-    survey: (addresses) => {
-      const { surveyed } = inputs;
-      if (surveyed !== undefined) return survey(surveyed.address, surveyed.clusters, addresses);
-      return surveyOwnCluster(addresses).catch((error: unknown) => {
-        say(`warning: it is not known whether the cluster was restored elsewhere: ${messageOf(error)}`);
-        return { runningControlPlanes: [], generations: [] };
-      });
-    },
+    survey: (addresses) =>
+      surveyed === undefined
+        ? surveyOwnCluster(files, addresses, say)
+        : survey(surveyed.address, surveyed.clusters, addresses),
     perform: async (step) => {
       const text = progress[step.kind];
       if (text !== undefined) say(text);

@@ -1,7 +1,8 @@
-// Peer discovery as a restore uses it: before, to find what is left of the cluster; afterwards, to tell the nodes.
-import { readFileSync } from "node:fs";
+// Peer discovery for commands: it finds what runs of the cluster and its newest generation, and announces a restore.
+import { existsSync, readFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { messageOf } from "@keelson/base";
 import type { GenerationRecord, Survey } from "@keelson/lifecycle";
 import type { RunningStore } from "@keelson/lifecycle/internal";
 import { certificatesIn } from "@keelson/pki";
@@ -11,6 +12,7 @@ import { PeerDiscovery } from "../discovery/peer-discovery.ts";
 import type { MachineFiles } from "../files.ts";
 import { loadSettings } from "../settings/machine-settings.ts";
 import { isOfReplica, statusAt } from "../store/store-access.ts";
+import { credentialsOnDisk } from "./credentials.ts";
 
 /** Datagrams get lost. */
 const rounds = 3;
@@ -18,6 +20,28 @@ const roundMs = 400;
 
 /** What it takes to recognise the machines of one cluster. */
 export type ClusterTrust = { readonly ca: string; readonly store: TlsMaterial };
+
+/** Undefined on a machine that has no client certificate for the store. */
+export function ownClusterTrust(files: MachineFiles): ClusterTrust | undefined {
+  if (!existsSync(files.pki("etcd/healthcheck-client.crt"))) return undefined;
+  return { ca: readFileSync(files.pki("ca.crt"), "utf8"), store: credentialsOnDisk(files).store() };
+}
+
+/** Never fails: an error becomes a warning, and the result is then empty. */
+export async function surveyOwnCluster(
+  files: MachineFiles,
+  known: readonly string[],
+  say: (text: string) => void,
+): Promise<Survey> {
+  try {
+    const own = ownClusterTrust(files);
+    if (own !== undefined) return await survey(loadSettings(files.settings).address, [own], known);
+  } catch (error) {
+    // An error must not keep a machine from being repaired. Its agent stops by itself when it hears of a restore.
+    say(`warning: it is not known whether the cluster was restored elsewhere: ${messageOf(error)}`);
+  }
+  return { runningControlPlanes: [], generations: [] };
+}
 
 export async function survey(
   address: string,

@@ -1,6 +1,6 @@
 // `keelson restore` on a real machine: from a backup, or from the machine's own data when the other control planes are
 // lost. The decisions are in `@keelson/lifecycle`.
-import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
@@ -22,9 +22,9 @@ import { type Finding, judge } from "../host/preflight.ts";
 import { type JoinLines, joinLines, publishJoinObjects } from "../init/init-cluster.ts";
 import { checkExtraArgs } from "../lifecycle/check-extra-args.ts";
 import { checkpointFolder, installWithCheckpoint } from "../lifecycle/checkpoint.ts";
-import { type ClusterKeys, credentialsFromKeys, credentialsOnDisk, installKeys } from "../lifecycle/credentials.ts";
+import { type ClusterKeys, credentialsFromKeys, installKeys } from "../lifecycle/credentials.ts";
 import { lifecyclePorts } from "../lifecycle/lifecycle-ports.ts";
-import type { ClusterTrust } from "../lifecycle/survey.ts";
+import { type ClusterTrust, ownClusterTrust } from "../lifecycle/survey.ts";
 import { peerUrl } from "../listeners.ts";
 import { caIn } from "../rotation/trust.ts";
 import { findSettings, loadSettings } from "../settings/machine-settings.ts";
@@ -235,9 +235,8 @@ async function findLeftToDo(
 
 /** This machine's own, and the backup's. */
 async function clustersToLookFor(files: MachineFiles, origin: BackupOrigin | undefined): Promise<ClusterTrust[]> {
-  const clusters: ClusterTrust[] = [];
-  if (existsSync(files.pki("etcd/healthcheck-client.crt")))
-    clusters.push({ ca: readFileSync(files.pki("ca.crt"), "utf8"), store: credentialsOnDisk(files).store() });
+  const own = ownClusterTrust(files);
+  const clusters = own === undefined ? [] : [own];
   if (origin?.pki["etcd/ca.key"] !== undefined)
     clusters.push({ ca: origin.pki["ca.crt"] ?? "", store: (await credentialsFromKeys(files, origin.pki)).store() });
   return clusters;
