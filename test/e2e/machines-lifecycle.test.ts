@@ -128,8 +128,10 @@ describe("lifecycle commands", { timeout: 400_000 }, () => {
       expect(restored).toMatchObject({ code: 0, err: "" });
       expect(await on(m1, "upgrade")).toMatchObject(failure("restored on another machine"));
       expect(await status(m1), "its agent was not started").not.toMatch(/restored on another machine/);
-      for (const machine of [m1, m3]) lab.boot(machine);
-      for (const machine of [m1, m3]) {
+      // In the second case, m1 is reset without ever having been started.
+      const booted = source === "a backup" ? [m1, m3] : [m3];
+      for (const machine of booted) lab.boot(machine);
+      for (const machine of booted) {
         await eventually("a stop", async () => /restored on another machine/.test(await status(machine)), 60_000);
         expect(await status(machine)).not.toMatch(/ready|starting/);
       }

@@ -1,6 +1,6 @@
 // Proves that the commands act on what the store says now, and not on what the machine knew earlier.
 import { expect, test } from "vitest";
-import { reconfigure, restore } from "./commands.ts";
+import { leave, reconfigure, reset, restore, upgrade } from "./commands.ts";
 import { firstGeneration } from "./generation.ts";
 import type { Step } from "./plan.ts";
 import type { LifecyclePorts, LockAttempt } from "./ports.ts";
@@ -41,6 +41,43 @@ test.each<[string, Cluster, Cluster, string]>([
   await expect(command).rejects.toThrow(reason);
   expect(performed).not.toContainEqual({ kind: "restart" });
   expect(performed.at(-1)).toEqual({ kind: "save-settings", settings });
+});
+
+/** A control plane whose service is stopped. The machines within reach tell of a restore of `restoredCluster`. */
+function stoppedPorts(restoredCluster: string, performed: Step[]): LifecyclePorts {
+  const down: Cluster = { lock: "no-quorum", up: "" };
+  const ports = portsOf(down, down, performed);
+  return {
+    ...ports,
+    machine: async () => ({ ...(await ports.machine()), isRunning: false }),
+    survey: async () => ({
+      runningControlPlanes: [],
+      generations: [{ number: 7, token: "u", cluster: restoredCluster }],
+    }),
+    say: () => undefined,
+  };
+}
+
+test.each<[string, (ports: LifecyclePorts) => Promise<void>]>([
+  ["upgrade", (ports) => upgrade(ports)],
+  ["reconfigure", (ports) => reconfigure(ports, (old) => ({ ...old, apiPort: 1 }))],
+  ["the removal of another machine", (ports) => leave(ports, "b")],
+])("%s is rejected on a stopped control plane from before a restore", async (_, command) => {
+  const performed: Step[] = [];
+  await expect(command(stoppedPorts("t", performed))).rejects.toMatchObject({ code: "machine.superseded" });
+  expect(performed).toEqual([]);
+});
+
+test("a stopped control plane from before a restore is reset without --force", async () => {
+  const performed: Step[] = [];
+  await reset(stoppedPorts("t", performed), false);
+  expect(performed.at(-1)).toEqual({ kind: "wipe" });
+});
+
+test("the restore of another cluster with the same CA does not allow a reset", async () => {
+  const performed: Step[] = [];
+  await expect(reset(stoppedPorts("other", performed), false)).rejects.toMatchObject({ code: "machine.no-majority" });
+  expect(performed).toEqual([]);
 });
 
 /** Repeats the takeover on the machine `a`, which remembers an API server at `b`. */

@@ -24,7 +24,7 @@ export async function join(ports: LifecyclePorts, wanted: MachineSettings): Prom
 
 /** Without a name, this machine leaves. */
 export async function leave(ports: LifecyclePorts, name?: string): Promise<void> {
-  const machine = await ports.machine();
+  const machine = await observeMachine(ports);
   const isSelf = [undefined, machine.settings?.name, machine.settings?.address].includes(name);
   await runLocked(ports, { settings: lockerOf(machine), waitMs: leaveLockWaitMs }, async (store) => {
     if (name === undefined || isSelf) return planLeave(await leaveFacts(ports, machine, store));
@@ -34,7 +34,7 @@ export async function leave(ports: LifecyclePorts, name?: string): Promise<void>
 }
 
 export async function reset(ports: LifecyclePorts, force: boolean): Promise<void> {
-  const machine = await ports.machine();
+  const machine = await observeMachine(ports);
   await runLocked(ports, { settings: lockerOf(machine), waitMs: leaveLockWaitMs }, async (store) =>
     planReset(await leaveFacts(ports, machine, store), force),
   );
@@ -42,7 +42,7 @@ export async function reset(ports: LifecyclePorts, force: boolean): Promise<void
 
 /** `installed`: given where a rollout has selected another release, which it replaces. */
 export async function upgrade(ports: LifecyclePorts, installed?: Release): Promise<void> {
-  const machine = await observeBeforeStart(ports);
+  const machine = await observeMachine(ports);
   await runLocked(ports, { settings: lockerOf(machine), waitMs: 0 }, (store) =>
     Promise.resolve(planUpgrade({ machine, store }, installed)),
   );
@@ -52,7 +52,7 @@ export async function reconfigure(
   ports: LifecyclePorts,
   change: (settings: MachineSettings) => MachineSettings,
 ): Promise<void> {
-  const machine = await observeBeforeStart(ports);
+  const machine = await observeMachine(ports);
   if (machine.settings !== undefined) await ports.preflight(changedSettings(machine.settings, change), true);
   await runLocked(ports, { settings: lockerOf(machine), waitMs: 0 }, (store) =>
     Promise.resolve(planReconfigure({ machine, store }, change)),
@@ -86,8 +86,8 @@ export async function restore(ports: LifecyclePorts, source: RestoreSource): Pro
   await runPlan(ports, plan);
 }
 
-/** A machine whose service is stopped has heard of no restore since, so this asks the machines within reach. */
-async function observeBeforeStart(ports: LifecyclePorts): Promise<MachineFacts> {
+/** A machine whose service is stopped may have missed a restore, so this also asks the machines within reach. */
+async function observeMachine(ports: LifecyclePorts): Promise<MachineFacts> {
   const machine = await ports.machine();
   const { settings, isRunning, otherControlPlanes } = machine;
   if (isRunning || settings === undefined || !hasStoreMember(settings) || isSuperseded(machine)) return machine;
