@@ -79,9 +79,10 @@ async function verify(request: BackupRequest): Promise<Report> {
   if (continuous === undefined) return withBackup(request, (backup) => tryRestore(backup, request));
   exitOnSignal();
   const outcomes = new Map<string, Outcome>();
-  const restore = async (moment: Moment, timeline: string | undefined): Promise<Outcome> => {
+  const { repository, files } = continuous;
+  const restore = async (moment: Moment, timeline: string | undefined, listing = files): Promise<Outcome> => {
     const backup = await fetchContinuous(
-      continuous,
+      { repository, files: listing },
       { moment, timeline, skipHistory: true },
       scratchDirectoryOf(request),
     );
@@ -95,9 +96,8 @@ async function verify(request: BackupRequest): Promise<Report> {
     }
   };
   const unknown = new Set<string>();
-  const { repository, files } = continuous;
-  const verification = await verifyFiles(repository, files, source.timeline, async (timeline, revision) => {
-    const tried = await restore({ kind: "revision", revision }, timeline);
+  const verification = await verifyFiles(repository, files, source.timeline, async (timeline, revision, listing) => {
+    const tried = await restore({ kind: "revision", revision }, timeline, listing);
     for (const text of tried.unknown) unknown.add(text);
     if (tried.problems.length > 0) throw new AppError("backup.incomplete", tried.problems.join("; "));
   });

@@ -6,7 +6,7 @@ import type { BackupManifest } from "../manifest.ts";
 import { type Verification, verifyFiles } from "./inspect.ts";
 import { parseFileName } from "./names.ts";
 import { dayMs, TestCluster } from "./testing/cluster.ts";
-import { repositoryAt, restore } from "./testing/world.ts";
+import { MemoryLocation, repositoryAt, restore } from "./testing/world.ts";
 
 const manifest = async (): Promise<BackupManifest> => ({
   createdAt: "",
@@ -16,11 +16,11 @@ const manifest = async (): Promise<BackupManifest> => ({
   pki: { "ca.key": "key" },
 });
 
-async function verify({ location }: TestCluster, failsAt?: number): Promise<Verification> {
+async function verify({ location }: Pick<TestCluster, "location">, failsAt?: number): Promise<Verification> {
   const repository = repositoryAt(location);
-  return verifyFiles(repository, await repository.list(), undefined, async (timeline, revision) => {
+  return verifyFiles(repository, await repository.list(), undefined, async (timeline, revision, files) => {
     if (revision === failsAt) throw new AppError("backup.damaged", "it has another hash");
-    await restore(location, { kind: "revision", revision }, timeline);
+    await restore(location, { kind: "revision", revision }, timeline, files);
   });
 }
 
@@ -92,6 +92,43 @@ test("the revisions after a base whose restore fails are not offered", async () 
   const verification = await verify(cluster, 8);
   expect(offered(verification)).toEqual(["1-4", "9-9"]);
   expect(verification.problems).toEqual(["the restore of revision 8 of timeline 1 failed: it has another hash"]);
+});
+
+test.each([
+  ["merges its segments", { pauseMs: 0, bases: [1, 5] }],
+  ["takes a base", { pauseMs: dayMs, bases: [1, 5, 19] }],
+  ["removes an expired base", { pauseMs: 4 * dayMs, bases: [5, 19] }],
+])("verification finds no problem if the backup %s before any one of its requests", async (_, { pauseMs, bases }) => {
+  const cluster = new TestCluster();
+  const machine = await cluster.started("a", { manifest });
+  await cluster.work(2, machine);
+  cluster.clock.nowMs += dayMs;
+  await machine.maintenance.run();
+  await cluster.work(3, machine);
+  const before = new Map(cluster.location.files);
+  const listedRevision = cluster.store.revision;
+  await cluster.work(3, machine);
+  cluster.clock.nowMs += pauseMs;
+  await cluster.work(1, machine);
+  await machine.maintenance.run();
+  const after = cluster.location.files;
+  expect(cluster.location.named("base").map(({ last }) => last)).toEqual(bases);
+  expect([...before.keys()].filter((file) => !after.has(file))).not.toEqual([]);
+
+  for (let changesAt = 1, hasChanged = true; hasChanged; changesAt++) {
+    const location = new MemoryLocation();
+    let requests = 0;
+    location.fault = () => {
+      location.files.clear();
+      for (const [file, bytes] of requests < changesAt ? before : after) location.files.set(file, bytes);
+      requests++;
+      return undefined;
+    };
+    const { problems, timelines } = await verify({ location });
+    expect(problems, `changed at request ${changesAt}`).toEqual([]);
+    expect(timelines[0]?.ranges.at(-1)?.to.revision).toBeGreaterThanOrEqual(listedRevision);
+    hasChanged = requests > changesAt;
+  }
 });
 
 test("a running backup finds that its base was damaged later, and takes another", async () => {

@@ -16,6 +16,7 @@ import {
   restorableRanges,
   type Timeline,
   timelineLabel,
+  timelineOf,
   timelinesOf,
 } from "./timelines.ts";
 
@@ -43,8 +44,11 @@ export type Verification = {
   readonly problems: readonly string[];
 };
 
-/** Restores one revision of the timeline with that label, or throws an AppError that says why it cannot. */
-export type TryRestore = (timeline: string, revision: number) => Promise<void>;
+/**
+ * Restores one revision of the timeline with that label, or throws an AppError that says why it cannot. `files` is the listing
+ * to restore from. It includes the files that a running backup wrote during the verification, which may hold that revision.
+ */
+export type TryRestore = (timeline: string, revision: number, files: readonly ListedFile[]) => Promise<void>;
 
 /** Revisions that restores reach from one base with the same files, so that a restore of the last proves them all. */
 type Span = { readonly first: number; readonly last: number };
@@ -90,13 +94,15 @@ export async function verifyFiles(
     );
     const verified = { ...reader.timeline, segments: reader.timeline.segments.filter(({ file }) => read.has(file)) };
     const lostMetas = [...missingMetas, ...timeline.metas.filter(({ file }) => reader.problems.has(file))];
+    const known = [...new Map([...files, ...filesOf(verified)].map((listed) => [listed.file, listed])).values()];
     const proved: Span[] = [];
     for (const span of spansOf(verified, lostMetas)) {
       // A later segment may show that a lost meta file held nothing new, which a restore to an earlier revision cannot know.
       const revisions = new Set(lostMetas.length > 0 ? [span.last, span.first] : [span.last]);
-      const failure = await firstFailure(revisions, async (revision) => tryRestore?.(name, revision));
+      const failure = await firstFailure(revisions, async (revision) => tryRestore?.(name, revision, known));
       if (failure === undefined) proved.push(span);
-      else problems.push(`the restore of revision ${failure.revision} of timeline ${name} failed: ${failure.reason}`);
+      else if (!(await hasExpired(repository, verified, span)))
+        problems.push(`the restore of revision ${failure.revision} of timeline ${name} failed: ${failure.reason}`);
     }
     const { newest } = await readTimeline(repository, verified);
     const gaps = holes.filter(({ isGap }) => isGap).map(({ text }) => text);
@@ -118,6 +124,12 @@ async function firstFailure(
     }
   }
   return undefined;
+}
+
+/** Whether the timeline now begins after the span, because retention removed its base during the verification. */
+async function hasExpired(repository: Repository, timeline: Timeline, { last }: Span): Promise<boolean> {
+  const [oldest] = timelineOf(timeline, await repository.list()).bases;
+  return oldest !== undefined && oldest.last > last;
 }
 
 /**

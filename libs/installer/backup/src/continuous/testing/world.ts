@@ -209,15 +209,17 @@ export type Restored = Omit<FetchedPoint, "snapshotFile"> & {
   readonly history: readonly number[];
 };
 
+/** Without `files`, it lists the location itself. */
 export async function restore(
   location: BackupStorage,
   moment: Moment = { kind: "latest" },
   timeline?: string,
+  files?: readonly ListedFile[],
 ): Promise<Restored> {
   const scratch = mkdtempSync(join(tmpdir(), "keelson-continuous-"));
   try {
     const repository = repositoryAt(location);
-    const fetched = await fetchPoint(repository, await repository.list(), {
+    const fetched = await fetchPoint(repository, files ?? (await repository.list()), {
       moment,
       timeline,
       skipHistory: false,
