@@ -27,7 +27,8 @@ export function runLeaseLoop(node: StoreNode): void {
       // Installing a snapshot replaces the lease store, so each turn asks for it.
       const { leases } = state;
       if (scope.stopped || !group.isConfirmedLeader() || leases.count === 0) continue;
-      const nowMs = node.clusterTimeMs();
+      // Cluster time is rounded down, so a lease's TTL has certainly passed only one millisecond after its deadline.
+      const nowMs = node.clusterTimeMs() - 1;
       const due = [...leases.due(nowMs, leaseExpiriesPerTurnMax)];
       // A failover may wait for the next lease, so that one expires on time. The full pause after expiries limits their rate.
       if (due.length === 0) pauseMs = Math.min(pauseMs, (leases.nextDeadlineMs ?? Infinity) - nowMs);

@@ -4,7 +4,7 @@
 import { assert, text, utf8 } from "@keelson/base";
 import { RpcError } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Cluster, ids } from "../../../../test/sim/store/virtual-cluster.ts";
 import { disagreeing } from "./corruption-check.ts";
 import { corruptionCheckMs, quotaCacheMs } from "./limits.ts";
@@ -103,6 +103,18 @@ describe("leases", () => {
     expect(leader.state.leases.count).toBe(1);
     await cluster.clock.advance(30);
     expect(leader.state.leases.count).toBe(0);
+  });
+
+  it("last their whole TTL, although cluster time is rounded down", async () => {
+    const leader = await cluster.leader();
+    await cluster.clock.advance(0.9);
+    const askedMs = cluster.clock.monoMs();
+    await cluster.grant(leader, 5n, 3);
+    // Replication would hide a fraction of a millisecond, so the test times the proposal.
+    const propose = vi.spyOn(leader.proposer, "propose");
+    const isExpiring = (): boolean => propose.mock.calls.some(([{ leaseExpire }]) => leaseExpire !== undefined);
+    expect(await cluster.clock.until(isExpiring, 4_000)).toBe(true);
+    expect(cluster.clock.monoMs() - askedMs).toBeGreaterThanOrEqual(3_000);
   });
 
   it("live for as long as they are renewed, many in one proposal", async () => {
