@@ -71,6 +71,7 @@ test.each([
   ["the only control plane is reset just before a learner is promoted", 718_298_221],
   ["the quorum is lost after reconfigure has begun, and returns before its restart", 718_305_699],
   ["a control plane is reset while its superseded store is still stopping", 263_545_595],
+  ["a restore fails on a joining control plane that has no store yet", 342_098_814],
 ])("%s", async (_, seed) => {
   expect((await runLifecycleModel(seed, generateLifecycleOptions(seed))).violation).toBeUndefined();
 });

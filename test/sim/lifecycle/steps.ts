@@ -181,8 +181,14 @@ function stage(
 }
 
 function rolledBack(disk: Disk, { checkpoint = "", previous }: Operation): Partial<Disk> {
-  const { data = previous && disk.data, ...files } = disk.checkpoints[checkpoint] ?? {};
-  return { ...files, data, settings: previous, checkpoints: without(disk.checkpoints, checkpoint) };
+  // Once a staged store was activated, the checkpoint has `data`. It is undefined if the machine had no store.
+  const saved = disk.checkpoints[checkpoint];
+  return {
+    data: previous && disk.data,
+    ...saved,
+    settings: previous,
+    checkpoints: without(disk.checkpoints, checkpoint),
+  };
 }
 
 function without<T>(record: Readonly<Record<string, T>>, key: string): Record<string, T> {
