@@ -75,7 +75,8 @@ class World {
       recoveryMs: 1,
       housekeepingMs: 1,
       interrupt: this.interruption.signal,
-      confirm: () => Promise.resolve(this.isConfirmed),
+      confirm: () =>
+        this.isConfirmed ? Promise.resolve() : Promise.reject(new AppError("cli.not-confirmed", "not confirmed")),
       say: () => undefined,
     };
   }

@@ -26,7 +26,7 @@ export type DrillOptions = {
   readonly housekeepingMs: number;
   readonly interrupt: AbortSignal;
   /** Shows the plan, and resolves with whether the user agrees. */
-  readonly confirm: (leaders: readonly ClusterProcess[]) => Promise<boolean>;
+  readonly confirm: (leaders: readonly ClusterProcess[]) => Promise<void>;
   readonly say: (line: string) => void;
 };
 
@@ -100,9 +100,8 @@ export class Drill {
     this.#survey = await this.#options.controlPlane.survey();
     for (const obstacle of obstaclesIn(this.#survey, this.#options.components)) this.#giveUp(obstacle);
     if (this.#problems.length > 0) return false;
-    const isConfirmed = await this.#options.confirm(this.#options.components.map((kind) => this.#leader(kind)));
-    if (!isConfirmed) this.#giveUp("not confirmed; --yes starts the drill without asking");
-    return isConfirmed;
+    await this.#options.confirm(this.#options.components.map((kind) => this.#leader(kind)));
+    return true;
   }
 
   async #runLocked(): Promise<void> {

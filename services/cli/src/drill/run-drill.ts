@@ -7,7 +7,7 @@ import { AppError, messageOf } from "@keelson/base";
 import { ApiTransport } from "@keelson/control";
 import type { ElectedKind } from "@keelson/machine/internal";
 import type { CommandContext } from "../command.ts";
-import { confirm } from "../history/confirm.ts";
+import { requireConfirmation } from "../history/confirm.ts";
 import { loadKubeconfig } from "../history/kubeconfig.ts";
 import { printable } from "../history/output.ts";
 import { openControlPlane, processLabel } from "./control-plane.ts";
@@ -107,10 +107,10 @@ async function drillCluster(request: DrillRequest, context: CommandContext): Pro
       say(
         `Meanwhile it writes in the namespace ${traffic.namespace}${caller === undefined ? "" : ` and calls ${caller.shownUrl}`}.`,
       );
-      if (!isConfirmed && !(await confirm(context, "Start the drill?"))) return false;
+      if (!isConfirmed)
+        await requireConfirmation(context, { question: `Start the drill on ${api.server}?`, flag: "--yes" });
       // From here on there is something to clean up. A launcher may pass a signal on, so a second one must not end that.
       for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => interruption.abort());
-      return true;
     },
   });
   const report = await drill.run().finally(() => api.close());
