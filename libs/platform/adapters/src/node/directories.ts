@@ -4,13 +4,13 @@ import { open } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
 /**
- * Makes `path` and its missing parents, mode 0700. Throws what the first failing mkdir throws. Node's recursive mkdir
+ * Makes `path` and its missing parents with `mode`. Throws what the first failing mkdir throws. Node's recursive mkdir
  * never returns on some filesystems (/proc), and a bad --data-dir must give an error instead.
  */
-export function makeDirectories(path: string): void {
+export function makeDirectories(path: string, mode = 0o700): void {
   const missing: string[] = [];
   for (let at = resolve(path); !existsSync(at); at = dirname(at)) missing.push(at);
-  for (const directory of missing.reverse()) mkdirSync(directory, { mode: 0o700 });
+  for (const directory of missing.reverse()) mkdirSync(directory, { mode });
 }
 
 export async function syncDirectory(path: string): Promise<void> {
