@@ -115,6 +115,11 @@ const spec = {
     default: false,
     help: "reload --encryption-provider-config when the file changes",
   },
+  "default-encryption-config": {
+    kind: "string",
+    default: undefined,
+    help: "EncryptionConfiguration file for Secrets that only decrypts if --encryption-provider-config covers them; it may appear or change at any time",
+  },
   "egress-selector-config-file": {
     kind: "string",
     default: undefined,
@@ -363,6 +368,7 @@ function configOf(
     encryption: {
       configFile: values["encryption-provider-config"],
       reload: values["encryption-provider-config-automatic-reload"],
+      defaultConfigFile: values["default-encryption-config"],
     },
     tokenAuthFile: values["token-auth-file"],
     anonymousAuth: values["anonymous-auth"] && !allowsAll(values),

@@ -25,6 +25,8 @@ export type ApiserverOptions = {
   readonly kubeletTls: TlsFiles;
   readonly frontProxyTls: TlsFiles & { readonly commonName: string };
   readonly serviceAccountKeys: { readonly publicFile: string; readonly keyFile: string };
+  /** The generated keys that encrypt Secrets. The file need not exist yet. */
+  readonly keyringFile?: string | undefined;
   /** As `--disable` names them. */
   readonly disabled?: readonly string[] | undefined;
   /** Where other machines download loaded images from. */
@@ -57,6 +59,7 @@ export function apiserverSpec(instance: Instance, options: ApiserverOptions): Pr
     "service-account-issuer": `https://kubernetes.default.svc.${options.dnsDomain}`,
     "service-account-key-file": serviceAccountKeys.publicFile,
     "service-account-signing-key-file": serviceAccountKeys.keyFile,
+    "default-encryption-config": options.keyringFile,
     "service-cluster-ip-range": options.serviceCidr,
     "kubelet-certificate-authority": kubeletTls.caFile,
     "kubelet-client-certificate": kubeletTls.certFile,

@@ -10,3 +10,4 @@ export { takeOver } from "./restore/restore-machine.ts";
 export { checkStoredObjects, type ClusterCheck, flagFileProblems } from "./flag-files/check-contents.ts";
 export { type Rehearsal, rehearseTakeover } from "./restore/rehearse-takeover.ts";
 export { storedObjects } from "./store/stored-objects.ts";
+export { backupPassphraseFile, keyringTextOf } from "./pki/shared-keys.ts";

@@ -5,28 +5,33 @@ import type { Logger, Scope } from "@keelson/ports";
 import { encryptionReloadMs, kmsStatusIntervalMs } from "../limits.ts";
 import type { ApiserverWorld } from "../world.ts";
 import { type EncryptedResources, readEncryptionConfig } from "./config.ts";
+import { followDefaultConfig } from "./default-config.ts";
 import { Transformer } from "./transformer.ts";
 
-export type EncryptionFlags = { readonly configFile: string | undefined; readonly reload: boolean };
+export type EncryptionFlags = {
+  readonly configFile: string | undefined;
+  readonly reload: boolean;
+  readonly defaultConfigFile?: string | undefined;
+};
 
 /** Undefined without a configuration. Throws AppError `file.invalid` for an invalid one. */
 export function createTransformer(
   world: ApiserverWorld,
-  { configFile, reload }: EncryptionFlags,
+  { configFile, reload, defaultConfigFile }: EncryptionFlags,
 ): Transformer | undefined {
   const { ciphers, files, telemetry, scope } = world;
-  if (configFile === undefined || files === undefined || ciphers === undefined) return undefined;
+  if (files === undefined || ciphers === undefined) return undefined;
+  const tools = { ...world, ciphers, rpcClient: world.kmsClient ?? world.rpcClient };
+  const readDefault =
+    defaultConfigFile === undefined ? undefined : followDefaultConfig(defaultConfigFile, files, telemetry.logger);
+  if (configFile === undefined) return readDefault && new Transformer([], tools, readDefault);
   const read = (source: string): readonly EncryptedResources[] => {
     const config = readEncryptionConfig(source);
     if (config.ok) return config.value;
     throw new AppError("file.invalid", `error while parsing file ${configFile}: ${config.problems.join("; ")}`);
   };
   let source = files.readFile(configFile);
-  const transformer = new Transformer(read(source), {
-    ...world,
-    ciphers,
-    rpcClient: world.kmsClient ?? world.rpcClient,
-  });
+  const transformer = new Transformer(read(source), tools, readDefault);
   const reloads = telemetry.metrics.counter(
     "apiserver_encryption_config_controller_automatic_reloads_total",
     "Number of successful and failed reloads of the encryption configuration.",

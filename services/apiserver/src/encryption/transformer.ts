@@ -9,15 +9,24 @@ import { type Decrypted, encryptedPrefix, identityProvider, keyedProvider, type 
 
 type Rule = { readonly resources: readonly string[]; readonly providers: readonly Provider[] };
 
+/** Returns the present --default-encryption-config, as the same array for as long as it has not changed. */
+export type DefaultConfig = () => readonly EncryptedResources[];
+
+const noConfig: readonly EncryptedResources[] = [];
+
 export class Transformer {
   readonly #tools: KmsTools;
+  readonly #readDefault: DefaultConfig;
+  #default = noConfig;
   #rules: readonly Rule[] = [];
   /** Providers by the resource's name in the store. */
   #chosen = new Map<string, readonly Provider[]>();
   #plugins = new Map<string, KmsV2>();
 
-  constructor(config: readonly EncryptedResources[], tools: KmsTools) {
+  constructor(config: readonly EncryptedResources[], tools: KmsTools, readDefault: DefaultConfig = () => noConfig) {
     this.#tools = tools;
+    this.#readDefault = readDefault;
+    this.#default = readDefault();
     this.use(config);
   }
 
@@ -51,13 +60,15 @@ export class Transformer {
     return problems.filter((problem) => problem !== undefined);
   }
 
-  /** Makes the next `decrypt` of this key's value judge staleness by the key that a KMS plugin has now. */
+  /** Makes the next `decrypt` of this key's value judge staleness by the key that would encrypt it now. */
   async confirmKey(key: Uint8Array): Promise<void> {
+    this.#reloadDefault(key);
     const [first] = this.#providersOf(key);
     if (first instanceof KmsV2 && !first.isFailing) await first.check();
   }
 
   encrypt(key: Uint8Array, value: Uint8Array): Uint8Array | Promise<Uint8Array> {
+    this.#reloadDefault(key);
     return this.#providersOf(key)[0]?.encrypt(key, value) ?? value;
   }
 
@@ -81,8 +92,35 @@ export class Transformer {
         });
       if (decrypted !== undefined) return { value: decrypted.value, isStale: decrypted.isStale || isOld };
     }
+    // Another server may have begun to use a key that this one has not read yet.
+    if (this.#reloadDefault(key)) return this.decrypt(key, value);
     // The value was written before encryption was enabled, and the configuration has no identity provider.
     throw sealed(key);
+  }
+
+  /**
+   * Tells whether the default configuration has changed. It is read whenever the outcome depends on it, and not on a timer:
+   * an installer that has written the file knows that this server uses it.
+   */
+  #reloadDefault(key: Uint8Array): boolean {
+    if (resourceOfKey(key) !== "secrets") return false;
+    const before = this.#default;
+    this.#default = this.#readDefault();
+    if (this.#default === before) return false;
+    this.#chosen.delete("secrets");
+    return true;
+  }
+
+  /** The default providers of Secrets. After the user's, only their keys count, and only to decrypt. */
+  #withDefault(own: readonly Provider[]): readonly Provider[] {
+    const configs = this.#default.filter(({ resources }) => resources.includes("secrets"));
+    const defaults = configs
+      .flatMap(({ providers }) => providers)
+      .flatMap((provider) => {
+        if (provider.kind === "identity") return own.length === 0 ? [identityProvider] : [];
+        return provider.kind === "kms" ? [] : [keyedProvider(provider, this.#tools)];
+      });
+    return [...own, ...defaults];
   }
 
   #providersOf(key: Uint8Array): readonly Provider[] {
@@ -90,6 +128,7 @@ export class Transformer {
     let providers = this.#chosen.get(stored);
     if (providers === undefined) {
       providers = this.#choose(namesOf(stored));
+      if (stored === "secrets") providers = this.#withDefault(providers);
       this.#chosen.set(stored, providers);
     }
     return providers;

@@ -30,7 +30,7 @@ const providerNameBytesMax = 128;
 export async function checkDecryption(
   config: readonly EncryptedResources[],
   values: Iterable<StoredValue> | AsyncIterable<StoredValue>,
-  tools: Tools,
+  { defaultConfig = [], ...tools }: Tools & { readonly defaultConfig?: readonly EncryptedResources[] | undefined },
 ): Promise<DecryptionCheck> {
   const plugins = config.flatMap(({ providers }) => providers.flatMap((one) => (one.kind === "kms" ? one.name : [])));
   // A resource that has only plugins still rejects plain text, so a provider without keys takes each one's place.
@@ -38,7 +38,7 @@ export async function checkDecryption(
     resources,
     providers: providers.map((one) => (one.kind === "kms" ? ({ kind: "aesgcm", keys: [] } as const) : one)),
   }));
-  const transformer = new Transformer(withoutPlugins, { ...tools, rpcClient: offline.rpcClient });
+  const transformer = new Transformer(withoutPlugins, { ...tools, rpcClient: offline.rpcClient }, () => defaultConfig);
   const groups = { unreadable: new Map<string, ValueGroup>(), untried: new Map<string, ValueGroup>() };
   let decrypted = 0;
   for await (const { key, value } of values) {

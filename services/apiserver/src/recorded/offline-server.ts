@@ -24,6 +24,7 @@ export type RestoredStore = {
   readonly store: EtcdClient;
   readonly revision: number;
   readonly encryptionConfigFile: string | undefined;
+  readonly defaultEncryptionConfigFile?: string | undefined;
 };
 
 const flags = [
@@ -60,10 +61,12 @@ async function serve(running: Running, status?: RecordingStatus): Promise<HttpHa
 
 export function assembleOffline(
   world: RecordedWorld,
-  { store, encryptionConfigFile }: Omit<RestoredStore, "revision">,
+  { store, encryptionConfigFile, defaultEncryptionConfigFile }: Omit<RestoredStore, "revision">,
   token: string,
 ): Running {
   const encryption = encryptionConfigFile === undefined ? [] : [`--encryption-provider-config=${encryptionConfigFile}`];
+  if (defaultEncryptionConfigFile !== undefined)
+    encryption.push(`--default-encryption-config=${defaultEncryptionConfigFile}`);
   const parsed = parseApiserverConfig([...flags, ...encryption, "--anonymous-auth=false"], {});
   assert(parsed.ok, "the flags are valid");
   return assemble({ ...world, ...offline }, parsed.config, store, new Map([[token, owner]]));

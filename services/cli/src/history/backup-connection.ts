@@ -2,6 +2,7 @@
 import { createNodeCiphers } from "@keelson/adapters/ciphers";
 import { createNodeDisk } from "@keelson/adapters/node";
 import { fetchSource } from "@keelson/backup";
+import { keyringFileName } from "@keelson/components/encryption";
 import { createBackupServer, type RecordedWorld } from "@keelson/service-apiserver";
 import type { CommandContext } from "../command.ts";
 import { type BackupRequest, scratchDirectoryOf, sourceRequestOf } from "../with-backup.ts";
@@ -9,6 +10,10 @@ import type { Connection } from "./connection.ts";
 import { printable } from "./output.ts";
 import { connectToOwnServer } from "./recorded-connection.ts";
 import { startBackupMember } from "./backup-member.ts";
+
+/** What the API server calls the two files, which are not on the disk. */
+const ownConfigName = "the backup's encryption configuration";
+const keyringName = `the backup's ${keyringFileName}`;
 
 export async function connectToBackup(request: BackupRequest, { err }: CommandContext): Promise<Connection> {
   // Exiting removes the plaintext; being killed by the signal would not. A command that listens too ends by itself.
@@ -21,10 +26,16 @@ export async function connectToBackup(request: BackupRequest, { err }: CommandCo
   const close = async (): Promise<void> => member[Symbol.asyncDispose]();
   try {
     const [configuration] = Object.values(backup.manifest?.files ?? {});
-    const decryption = configuration === undefined ? undefined : await decryptionWith(configuration);
-    const encryptionConfigFile = decryption && "the backup's encryption configuration";
+    const keyring = backup.manifest?.pki[keyringFileName];
+    const texts = { [ownConfigName]: configuration, [keyringName]: keyring };
+    const decryption = (configuration ?? keyring) === undefined ? undefined : await decryptionWith(texts);
+    const restored = {
+      ...member,
+      encryptionConfigFile: configuration === undefined ? undefined : ownConfigName,
+      defaultEncryptionConfigFile: keyring === undefined ? undefined : keyringName,
+    };
     return await connectToOwnServer(
-      (world, token) => createBackupServer({ ...world, ...decryption }, { ...member, encryptionConfigFile }, token),
+      (world, token) => createBackupServer({ ...world, ...decryption }, restored, token),
       { release: close },
     );
   } catch (error) {
@@ -33,8 +44,10 @@ export async function connectToBackup(request: BackupRequest, { err }: CommandCo
   }
 }
 
-async function decryptionWith(configuration: string): Promise<Pick<RecordedWorld, "ciphers" | "files" | "kmsClient">> {
+async function decryptionWith(
+  texts: Readonly<Record<string, string | undefined>>,
+): Promise<Pick<RecordedWorld, "ciphers" | "files" | "kmsClient">> {
   const { createExternalGrpcClient } = await import("@keelson/adapters/grpc-js");
-  const files = { disk: createNodeDisk(), readFile: () => configuration, print: () => undefined };
+  const files = { disk: createNodeDisk(), readFile: (name: string) => texts[name] ?? "", print: () => undefined };
   return { files, ciphers: createNodeCiphers(), kmsClient: createExternalGrpcClient() };
 }

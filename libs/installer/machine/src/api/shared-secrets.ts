@@ -6,7 +6,7 @@ import { resources, type Secret } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import type { MachineFiles } from "../files.ts";
-import { sharedFiles } from "../pki/shared-keys.ts";
+import { encryptionFiles, sharedFiles } from "../pki/shared-keys.ts";
 import { eventually, refused } from "./api-access.ts";
 import { newJoinToken, tokenSecret } from "./join-token.ts";
 import { open, seal } from "./sealed.ts";
@@ -21,9 +21,11 @@ export function newCertificateKey(): string {
   return randomBytes(32).toString("hex");
 }
 
+const uploadedFiles = [...sharedFiles, ...encryptionFiles];
+
 /** An external CA has no key file. */
 function mayLack(file: string): boolean {
-  return file !== "sa.key" && file.endsWith(".key");
+  return encryptionFiles.includes(file) || (file !== "sa.key" && file.endsWith(".key"));
 }
 
 /** A Secret's keys cannot contain a slash. */
@@ -33,7 +35,7 @@ function secretKey(file: string): string {
 
 export function sharedSecret(files: MachineFiles, certificateKey: string): Secret {
   const data = Object.fromEntries(
-    sharedFiles
+    uploadedFiles
       .filter((file) => existsSync(files.pki(file)) || !mayLack(file))
       .map((file) => [secretKey(file), seal(readFileSync(files.pki(file)), keyOfText(certificateKey))]),
   );
@@ -96,7 +98,7 @@ export async function expireSharedSecret(client: ApiClient, nowMs: number): Prom
 export function readSharedSecret(secret: Secret, certificateKey: string): Readonly<Record<string, string>> {
   const key = keyOfText(certificateKey);
   const texts: Record<string, string> = {};
-  for (const file of sharedFiles) {
+  for (const file of uploadedFiles) {
     const sealed = secret.data?.[secretKey(file)];
     if (sealed === undefined && mayLack(file)) continue;
     if (sealed === undefined) throw new AppError("machine.bad-key", `the Secret ${sharedSecretName} lacks ${file}`);

@@ -15,26 +15,34 @@ export type ClusterCheck = {
   readonly unknown: readonly string[];
 };
 
-/** Tries to read `entries` as an API server with this encryption configuration would, or as one without any. */
+/**
+ * Tries to read `entries` as an API server would that has the user's encryption configuration, if any, and `keyring`, the
+ * text of the file of generated keys.
+ */
 export async function checkStoredObjects(
   configuration: Uint8Array | undefined,
   entries: Iterable<StoredValue> | AsyncIterable<StoredValue>,
+  keyring?: string,
 ): Promise<ClusterCheck> {
   const { checkDecryption, readEncryptionConfig } = await import("@keelson/service-apiserver/check-files");
   const config = configuration && readEncryptionConfig(documentText(configuration) ?? "");
-  if (config?.ok === false)
+  const generated = keyring === undefined ? undefined : readEncryptionConfig(keyring);
+  if (config?.ok === false || generated?.ok === false)
     return {
       proved: [],
       problems: ["no Secret can be read, since the encryption configuration is invalid"],
       unknown: [],
     };
   const tools = { ciphers: createNodeCiphers(), entropy: createNodeEntropy(), clock: createNodeClock() };
-  const { decrypted, unreadable, untried } = await checkDecryption(config?.value ?? [], entries, tools);
+  const { decrypted, unreadable, untried } = await checkDecryption(config?.value ?? [], entries, {
+    ...tools,
+    defaultConfig: generated?.value,
+  });
   const describe = ({ count, firstKey, provider }: ValueGroup): string =>
     `${count === 1 ? `${firstKey} is` : `${count} objects, such as ${firstKey}, are`} ` +
     (provider === "identity" ? "not encrypted" : `encrypted with ${provider}`);
   const cause = ({ provider }: ValueGroup): string => {
-    if (config === undefined) return "";
+    if (config === undefined && generated === undefined) return "";
     return `, and the encryption configuration ${provider === "identity" ? "lacks the provider identity" : "lacks that key"}`;
   };
   return {

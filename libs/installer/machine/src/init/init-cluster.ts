@@ -26,7 +26,7 @@ import { peerUrl } from "../listeners.ts";
 import { authorityHash } from "../pki/authority-hash.ts";
 import { ensureKubeconfigs } from "../pki/kubeconfigs.ts";
 import { ensureCertificates } from "../pki/machine-certificates.ts";
-import { ensureShared } from "../pki/shared-keys.ts";
+import { ensureEncryptionFiles, ensureShared } from "../pki/shared-keys.ts";
 import { checkClusterSettings, checkedHistory } from "../request/check-settings.ts";
 import type { initFlags } from "../request/flags.ts";
 import { machineOf } from "../request/read-request.ts";
@@ -131,6 +131,9 @@ export const initPhases: readonly Phase<InitRequest>[] = [
     help: "start this machine's processes and wait for the API server",
     run: async (request) => {
       const { perform } = portsOf(request, "control-plane");
+      // Not in `certs`, which a user with an external CA skips. In a cluster that runs, the agents agree on the keys.
+      const present = findSettings(request.files.settings);
+      if (present === undefined || present.operation?.kind === "init") ensureEncryptionFiles(request.files);
       await perform({ kind: "save-settings", settings: request.settings });
       await perform({ kind: "start" });
       await perform({ kind: "await-api" });

@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { AppError } from "@keelson/base";
+import { addToKeyringFile, keyringFileName, parseKeyring } from "@keelson/components/encryption";
 import type { MachineSettings } from "@keelson/lifecycle";
 import { issueCertificate, type KeyPair } from "@keelson/pki";
 import type { TlsMaterial } from "@keelson/ports";
@@ -50,7 +51,10 @@ export async function credentialsFromKeys(files: MachineFiles, keys: ClusterKeys
 /** Writes the cluster's keys, and issues the certificates and kubeconfig files of this control plane. A store-only machine keeps none of the keys. */
 export async function installKeys(files: MachineFiles, settings: MachineSettings, keys: ClusterKeys): Promise<void> {
   if (settings.role === "store") return installFirstCertificates(files, settings, keys);
-  for (const [name, text] of Object.entries(keys)) writeWhole(files.pki(name), text);
+  for (const [name, text] of Object.entries(keys)) {
+    if (name === keyringFileName) addToKeyringFile(files.pki(name), parseKeyring(text, `the cluster's ${name}`));
+    else writeWhole(files.pki(name), text);
+  }
   await ensureCertificates(files, settings);
   await ensureKubeconfigs(files, settings);
 }

@@ -1,10 +1,12 @@
 // The CAs and the other keys that all control-plane machines share, under kubeadm's file names. `keelson init` creates them; a
 // control-plane machine that joins gets them from the Secret kube-system/kubeadm-certs.
+import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { createNatsUserKey } from "@keelson/adapters/nkey";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { AppError } from "@keelson/base";
 import { natsUserClasses } from "@keelson/components";
+import { ensureKeyringFile, keyringFileName } from "@keelson/components/encryption";
 import {
   type CaFiles,
   type CaRole,
@@ -33,6 +35,30 @@ export const sharedFiles: readonly string[] = [
   relative.serviceAccount.keyFile,
   ...natsUsers.map(natsSeedFile),
 ];
+
+/** The file of the recovery key: the passphrase that the cluster's backups are encrypted with, unless the user names another. */
+export const backupPassphraseFile = "backup-passphrase";
+
+/** The shared files that a cluster of 0.8 or earlier lacks until all its machines are upgraded, as its backups do. */
+export const encryptionFiles: readonly string[] = [keyringFileName, backupPassphraseFile];
+
+/** Returns 160 random bits in groups of hexadecimal digits, which a person can copy from paper. */
+export function newBackupPassphrase(): string {
+  return randomBytes(20)
+    .toString("hex")
+    .replaceAll(/(.{5})(?=.)/g, "$1-");
+}
+
+/** Creates the missing `encryptionFiles` of a new cluster. */
+export function ensureEncryptionFiles({ pki }: MachineFiles): void {
+  ensureKeyringFile(pki(keyringFileName));
+  if (!existsSync(pki(backupPassphraseFile))) writeWhole(pki(backupPassphraseFile), `${newBackupPassphrase()}\n`);
+}
+
+/** The content of the machine's file of generated keys, if it has one. */
+export function keyringTextOf({ pki }: MachineFiles): string | undefined {
+  return existsSync(pki(keyringFileName)) ? readFileSync(pki(keyringFileName), "utf8") : undefined;
+}
 
 export function machinePki({ pki }: MachineFiles): PkiFiles {
   return pkiFiles(kubeadmLayout, pki);

@@ -1,5 +1,6 @@
 // The API server, scheduler, controller manager and add-ons of a control-plane machine.
 import { apiserverSpec, controllerManagerSpec, ingressSpec, schedulerSpec } from "@keelson/components";
+import { keyringFileName } from "@keelson/components/encryption";
 import { archivesDirectory } from "@keelson/components/images";
 import { frontProxyCommonName } from "@keelson/pki";
 import type { ProcessSpec } from "@keelson/supervisor";
@@ -33,6 +34,7 @@ export function apiserver(input: MachineInput, storeAddresses: readonly string[]
     kubeletTls: pki.tls("kubelet-client"),
     frontProxyTls: { ...pki.tls("front-proxy-client"), commonName: frontProxyCommonName },
     serviceAccountKeys: pki.serviceAccount,
+    keyringFile: input.files.pki(keyringFileName),
     disabled: cluster.disabled,
     imageArchiveDir: archivesDirectory(input.files.layout),
     eventLog: eventLogAccess(input, "apiserver"),

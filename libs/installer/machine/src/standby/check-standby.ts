@@ -12,7 +12,7 @@ import { checkStoredObjects, flagFileProblems } from "../flag-files/check-conten
 import { encryptionFlag } from "../flag-files/file-flags.ts";
 import { findFlagFiles } from "../flag-files/find-files.ts";
 import { listenersOf, machinePorts, ownAddress } from "../listeners.ts";
-import { caFiles, machinePki } from "../pki/shared-keys.ts";
+import { caFiles, keyringTextOf, machinePki } from "../pki/shared-keys.ts";
 import { machineCertificates } from "../rotation/all-certificates.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 import { isCallFailure, storeAccess, withChannel } from "../store/store-access.ts";
@@ -62,7 +62,7 @@ export async function checkStandby(standby: Prober): Promise<readonly StandbyChe
 export function checkEncryption(machine: Machine): Promise<StandbyCheck | undefined> {
   const named = findFlagFiles(machine.settings.cluster.extraArgs).find(({ flag }) => flag === encryptionFlag);
   return askStore(machine, async (channel) =>
-    judgeEncryption(await checkStoredObjects(named?.content, storedObjects(channel))),
+    judgeEncryption(await checkStoredObjects(named?.content, storedObjects(channel), keyringTextOf(machine.files))),
   );
 }
 

@@ -12,7 +12,7 @@ import { digestOfFile, digestOnDisk, type FileContents, findFlagFiles } from "..
 import { installFiles } from "../flag-files/install-files.ts";
 import { compareEveryMs } from "../flag-files/limits.ts";
 import { machinePorts } from "../listeners.ts";
-import { trustedCas } from "../pki/shared-keys.ts";
+import { keyringTextOf, trustedCas } from "../pki/shared-keys.ts";
 import { repeat } from "../repeat.ts";
 import { askForFiles } from "../rollout/fetch-files.ts";
 import { latestJob } from "../rollout/job.ts";
@@ -41,7 +41,7 @@ async function follow(files: MachineFiles, channel: RpcChannel, signal: AbortSig
   for (const one of outdated.filter(({ flag }) => !flag.startsWith("store."))) {
     const contents = await fetchFiles(files, one);
     const isEncryption = one.flag === encryptionFlag;
-    if (isEncryption) await requireNoKeyLost(channel, settings, contents.get(one.path));
+    if (isEncryption) await requireNoKeyLost(channel, { files, settings }, contents.get(one.path));
     const isUndisturbed = isDeepStrictEqual(loadSettings(files.settings), settings);
     if (signal.aborted || !isUndisturbed || latestJob(files)?.state === "running") return;
     const journal = files.layout.data("followed-files.json");
@@ -80,13 +80,13 @@ async function fetchFiles(files: MachineFiles, { flag, holders }: OutdatedFlag):
 /** With one control plane, a mistaken edit there is the majority's copy, although `reconfigure` would reject it. */
 async function requireNoKeyLost(
   channel: RpcChannel,
-  { cluster }: MachineSettings,
+  { files, settings: { cluster } }: { readonly files: MachineFiles; readonly settings: MachineSettings },
   incoming: Buffer | undefined,
 ): Promise<void> {
-  const { problems } = await checkStoredObjects(incoming, storedObjects(channel));
+  const { problems } = await checkStoredObjects(incoming, storedObjects(channel), keyringTextOf(files));
   if (problems.length === 0) return;
   const own = findFlagFiles(cluster.extraArgs).find(({ flag }) => flag === encryptionFlag)?.content;
-  const before = await checkStoredObjects(own, storedObjects(channel));
+  const before = await checkStoredObjects(own, storedObjects(channel), keyringTextOf(files));
   if (problems.every((problem) => before.problems.includes(problem))) return;
   throw new AppError("machine.refused", `with their encryption configuration, ${problems.join("; ")}`);
 }

@@ -3,7 +3,7 @@
 // health checks of a restart would not notice.
 import { AppError, messageOf } from "@keelson/base";
 import { encryptionFlag, type FlagFile, type MachineFiles } from "@keelson/machine";
-import { checkStoredObjects, flagFileProblems, storedObjects } from "@keelson/machine/internal";
+import { checkStoredObjects, flagFileProblems, keyringTextOf, storedObjects } from "@keelson/machine/internal";
 import { RpcError } from "@keelson/ports";
 import { askControl, type ClusterReport } from "@keelson/supervisor";
 import { withStore } from "../../store-access.ts";
@@ -29,7 +29,9 @@ export async function checkFileChange(named: readonly FlagFile[], change: FileCh
   try {
     const { store } = (await askControl(machine.layout.controlSocket, "GET", "/cluster")) as ClusterReport;
     const access = { endpoints: store.endpoints, cacert: store.ca, cert: store.cert, key: store.key };
-    ({ problems } = await withStore(access, (_, channel) => checkStoredObjects(configuration, storedObjects(channel))));
+    ({ problems } = await withStore(access, (_, channel) =>
+      checkStoredObjects(configuration, storedObjects(channel), keyringTextOf(machine)),
+    ));
   } catch (error) {
     if (!(error instanceof AppError || error instanceof RpcError)) throw error;
     // The command may be what repairs this machine.
