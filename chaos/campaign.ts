@@ -1,8 +1,9 @@
 // Runs scenarios one after another, round by round, and gives each run a verdict. A run that missed an objective while
 // other programs used the machine is repeated once, and is inconclusive if that happens again. Violations always count.
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { cpus, loadavg } from "node:os";
 import { join } from "node:path";
+import { makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
 import { AppError, messageOf } from "@keelson/base";
 import { findProgram } from "@keelson/supervisor";
 import type { Scenario } from "./contract.ts";
@@ -150,7 +151,7 @@ function publish(options: CampaignOptions, run: Run, context: RunContext): void 
   };
   options.print(run, `${textReport(result, verdict)}      ${describeStarvation(starvation)}\n`, json);
   if (options.reportDir === undefined || run.page === undefined) return;
-  mkdirSync(options.reportDir, { recursive: true });
+  makeIgnoredDirectory(options.reportDir, { mode: 0o777 });
   writeFileSync(join(options.reportDir, run.page), htmlReport(result, context, verdict));
   writeFileSync(join(options.reportDir, run.page.replace(/html$/, "json")), `${JSON.stringify(json, null, 1)}\n`);
   options.say(`report: ${join(options.reportDir, run.page)}`);

@@ -1,7 +1,8 @@
 // The command line of `keelson chaos`: lists or runs scenarios, measures the recovery objectives, or tests the checkers, and
 // writes the reports. run.ts and main.ts call it with the scenarios of a checkout and of an installed copy.
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
 import { AppError, messageOf } from "@keelson/base";
 import { parseFlags } from "@keelson/process";
 import { chaosFlags, chaosHelp } from "../services/cli/src/commands/chaos-flags.ts";
@@ -128,7 +129,7 @@ function conclude(
   if (output.json) process.stdout.write(`${JSON.stringify(summaryJson(runs))}\n`);
   else process.stdout.write(`\n${summaryText(runs)}${wanted === "objectives" ? `\n${summaryMarkdown(runs)}` : ""}`);
   if (output.reportDir === undefined) return;
-  mkdirSync(output.reportDir, { recursive: true });
+  makeIgnoredDirectory(output.reportDir, { mode: 0o777 });
   writeFileSync(join(output.reportDir, "index.html"), summaryHtml(runs));
   writeFileSync(join(output.reportDir, "summary.json"), `${JSON.stringify(summaryJson(runs), null, 1)}\n`);
   writeFileSync(join(output.reportDir, "summary.txt"), summaryText(runs));

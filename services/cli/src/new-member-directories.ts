@@ -1,11 +1,12 @@
 // The directories in which a command creates a store member. As with etcdutl, one may exist if it is empty, because it is
 // often a mount point.
-import { accessSync, constants, existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
+import { accessSync, constants, existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { gitIgnoreFile, makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
 import { AppError, messageOf } from "@keelson/base";
 
-/** What a new file system has, and the file that a command locks. */
-const ignoredNames: ReadonlySet<string> = new Set(["lost+found", "lock"]);
+/** What a new file system has, the file that a command locks, and what keeps the directory out of git. */
+const ignoredNames: ReadonlySet<string> = new Set(["lost+found", "lock", gitIgnoreFile]);
 
 /**
  * Creates the directories that do not exist. Returns a function that removes all that was made since, and leaves a directory
@@ -21,19 +22,24 @@ export function claimNewDirectories({
   const directories = walDir === undefined ? [dataDir] : [dataDir, walDir];
   const existing = directories.filter((directory) => existsSync(directory));
   for (const directory of existing) requireEmpty(directory);
+  const kept = new Set(
+    existing.flatMap((directory) => ["lost+found", gitIgnoreFile].map((name) => join(directory, name))).filter(existsSync),
+  );
   const created: string[] = [];
   const discard = (): void => {
     const contents = existing.flatMap((directory) =>
-      readdirSync(directory).flatMap((name) => (name === "lost+found" ? [] : join(directory, name))),
+      readdirSync(directory).flatMap((name) => (kept.has(join(directory, name)) ? [] : join(directory, name))),
     );
     for (const path of [...created, ...contents]) rmSync(path, { recursive: true, force: true });
   };
   for (const directory of directories) {
     try {
-      if (mkdirSync(directory, { recursive: true, mode: 0o700 }) !== undefined) created.push(directory);
+      const isNew = !existsSync(directory);
+      makeIgnoredDirectory(directory, { ownNames: [...ignoredNames] });
+      if (isNew) created.push(directory);
       accessSync(directory, constants.W_OK);
     } catch (cause) {
-      for (const path of created) rmSync(path, { recursive: true, force: true });
+      discard();
       throw unusable(directory, cause);
     }
   }

@@ -1,5 +1,6 @@
 // Entry point of keelson-store: runs the store service with the Node.js adapters.
 import { existsSync } from "node:fs";
+import { makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
 import { ConnectionBudget, exitAtOnce } from "@keelson/adapters/internal";
 import { memorySettings, tuneProgram } from "@keelson/adapters/memory/internal";
 import {
@@ -24,11 +25,16 @@ import { archiveDirectory } from "@keelson/archive";
 import { must } from "@keelson/base";
 import { configFileOf } from "./config-file.ts";
 import { parseStoreConfig, storeHelp } from "./config.ts";
+import { identityFile } from "./member/store-identity.ts";
+import { progressFile } from "./replica/lag.ts";
 import { createStoreService } from "./service.ts";
 import { apiVersion } from "./version.ts";
 
 /** etcd's buckets. */
 const commitSeconds = Array.from({ length: 14 }, (_, i) => 0.001 * 2 ** i);
+
+/** What a member keeps in its data directory while it runs normally. */
+const dataDirectoryNames = ["lock", identityFile, "data", "wal", archiveDirectory, progressFile, "fixtures"];
 
 useNativeCrc32c();
 
@@ -63,7 +69,11 @@ await runMain({
       {
         ...world,
         disk: config.skipsSyncs ? withoutSyncs(world.disk) : world.disk,
-        lockDirectory,
+        lockDirectory: async (path) => {
+          await lockDirectory(path);
+          makeIgnoredDirectory(path, { ownNames: dataDirectoryNames });
+          if (!config.walDir.startsWith(`${path}/`)) makeIgnoredDirectory(config.walDir, { ownNames: [] });
+        },
         createSelfSigned: async (order) => (await import("@keelson/adapters/self-signed")).createSelfSigned(order),
         readRevocationList,
         requireRoom: requireFreeSpace,

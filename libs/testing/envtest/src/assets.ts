@@ -6,7 +6,6 @@ import {
   accessSync,
   constants,
   lstatSync,
-  mkdirSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -16,6 +15,7 @@ import {
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { memorySettings } from "@keelson/adapters/memory/internal";
+import { makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
 import { AppError, messageOf, shellWord } from "@keelson/base";
 import { ensureBundles, mainOf, ownModulesFlag } from "@keelson/supervisor";
 
@@ -27,7 +27,7 @@ const scriptBytesMax = 1024 * 1024;
 /** Throws AppError `dir.unusable` if the folder cannot be written, and `cli.usage` if it holds other programs. */
 export async function writeAssets(folder: string, kubectl: string | undefined): Promise<void> {
   try {
-    mkdirSync(folder, { recursive: true });
+    makeIgnoredDirectory(folder, { mode: 0o777 });
     accessSync(folder, constants.W_OK);
   } catch (error) {
     throw new AppError("dir.unusable", `cannot write to ${folder}: ${messageOf(error)}`, { cause: error });

@@ -1,6 +1,7 @@
 // `keelson chaos operator`: tests an operator under faults. The work is done by @keelson/operator-chaos.
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
 import { AppError, messageOf } from "@keelson/base";
 import type * as Chaos from "@keelson/operator-chaos";
 import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
@@ -176,8 +177,10 @@ function choicesOf(
 
 /** Never that of an earlier finding. */
 function newDirectory(parent: string): string {
-  mkdirSync(parent, { recursive: true });
-  return mkdtempSync(join(parent, "finding-"));
+  makeIgnoredDirectory(parent, { mode: 0o777 });
+  const directory = mkdtempSync(join(parent, "finding-"));
+  makeIgnoredDirectory(directory, { ownNames: [] }); // the parent may be the user's
+  return directory;
 }
 
 function usage(problem: string): AppError {

@@ -2,7 +2,6 @@
 import {
   chmodSync,
   existsSync,
-  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
@@ -11,6 +10,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { gitIgnoreFile, makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
 import { memorySettings } from "@keelson/adapters/memory/internal";
 import { lockDirectory } from "@keelson/adapters/node";
 import { writeWhole } from "@keelson/adapters/whole-file";
@@ -65,10 +65,10 @@ export class RecordingDirectory {
   async create(): Promise<void> {
     const marker = join(this.path, unfinishedFile);
     try {
-      mkdirSync(this.path, { recursive: true, mode: 0o700 });
+      makeIgnoredDirectory(this.path);
       // A name such as `store` proves nothing by itself: a user's folder can have it too.
       const own = existsSync(marker) ? [unfinishedFile, "lock", "store", accessFile] : [];
-      const other = readdirSync(this.path).find((name) => name !== "lost+found" && !own.includes(name));
+      const other = readdirSync(this.path).find((name) => ![...own, "lost+found", gitIgnoreFile].includes(name));
       if (other !== undefined) throw this.#invalid(`is neither a recording nor empty: it has ${other}`);
       chmodSync(this.path, 0o700);
       writeFileSync(marker, "");
@@ -84,6 +84,7 @@ export class RecordingDirectory {
   /** Until this process ends. Rejects with AppError `dir.locked`. */
   async lock(): Promise<void> {
     await lockDirectory(this.path);
+    makeIgnoredDirectory(this.path, { ownNames: [savedFile, unfinishedFile, accessFile, "lock", "store"] });
     rmSync(join(this.path, accessFile), { force: true });
   }
 
