@@ -4,20 +4,23 @@ import { createReadStream, createWriteStream, rmSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { PassThrough } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { createGunzip, createGzip } from "node:zlib";
+import { constants, createGunzip, createGzip, gunzipSync } from "node:zlib";
 import { renameDurably } from "@keelson/adapters/whole-file";
 import { fieldAt, isJsonObject, type JsonObject, textAt } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import { linesOf } from "@keelson/control";
 import type { ChangeRecord, RecordingStatus, StoredObject } from "@keelson/history";
 import type { Recording } from "@keelson/service-apiserver";
+import { type OutputKind, requireReplaceable } from "../output-file.ts";
 import { objectIn } from "./json-line.ts";
 
 const format = "keelson-history";
 /** A file is held in memory while it is open. */
 const exportBytesMax = 1024 ** 3;
 
-/** The file appears only when it is complete, and only its owner can read it. `recording` says what its source lacks. */
+const exportKind: OutputKind = { name: "a file of keelson export", matches: beginsAsExport };
+
+/** The file replaces only another export. It appears only when it is complete, and only its owner can read it. `recording` says what its source lacks. */
 export async function writeExport(
   path: string,
   revision: number,
@@ -33,6 +36,7 @@ export async function writeExport(
       yield line;
     }
   }
+  requireReplaceable(path, exportKind);
   const partial = `${path}.${process.pid}.partial`;
   try {
     await pipeline(lines(), createGzip(), createWriteStream(partial, { mode: 0o600, flags: "wx" }));
@@ -86,6 +90,15 @@ function recordingOf(path: string, [header, ...entries]: readonly JsonObject[]):
   if (!["resources", "unrecorded", "gaps"].every((name) => Array.isArray(fieldAt(status, name))))
     throw invalid("is damaged in line 1");
   return { revision, objects, records, status: status as unknown as RecordingStatus };
+}
+
+function beginsAsExport(head: Buffer): boolean {
+  const hasHeader = (text: Buffer): boolean => text.toString("latin1").startsWith(`{"format":"${format}"`);
+  try {
+    return hasHeader(head) || hasHeader(gunzipSync(head, { finishFlush: constants.Z_SYNC_FLUSH }));
+  } catch {
+    return false; // it is not gzip
+  }
 }
 
 async function isCompressed(path: string): Promise<boolean> {
