@@ -47,6 +47,11 @@ capabilities = ["pull", "resolve"]
 });
 
 it.each([
+  ["", "names no registry"],
+  ["# to be filled in\nmirrors:\nconfigs: {}\n", "names no registry"],
+  ["mirrors: { a.test: {} }\nmirrors: { b.test: {} }", "has a field twice"],
+  ["mirrors: { a.test: {} }\n---\nconfigs: { a.test: {} }", "several YAML documents"],
+  ["mirrors: {}\nconfigs: a: b", "line 2"],
   ["mirror: {}", 'unknown field "mirror"'],
   ["mirrors: { ../x: {} }", "must be a host"],
   ["mirrors: { a.test: { rewrite: { a: b } } }", "mirrors.a.test.rewrite is not supported"],

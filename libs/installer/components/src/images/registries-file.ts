@@ -33,6 +33,11 @@ export function parseRegistries(text: string, readFile: ReadFile): Registries {
   const parsed = parseYaml(text);
   // The parser's message can quote a line with a password.
   if (!parsed.ok) throw invalid("the file", `is not valid YAML: ${parsed.message.split("\n")[0]}`);
+  const [duplicate] = parsed.duplicates;
+  if (duplicate !== undefined) throw invalid("the file", `has a field twice: ${duplicate}`);
+  // The parser reads only the first.
+  if (text.split(/^---/m).filter((part) => /^\s*[^#\s]/m.test(part)).length > 1)
+    throw invalid("the file", "has several YAML documents; merge them into one");
   const file = mapAt(parsed.value, "the file", ["mirrors", "configs"]);
   const byHost = <T>(field: string, parse: (value: unknown, path: string) => T): Record<string, T> => {
     const entries = Object.entries(mapAt(file[field], field)).map(([host, value]) => {
@@ -46,6 +51,9 @@ export function parseRegistries(text: string, readFile: ReadFile): Registries {
     mirrors: byHost("mirrors", parseMirror),
     configs: byHost("configs", (value, path) => parseConfig(value, path, readFile)),
   };
+  // A failed template or pipe gives such a file, which would otherwise remove all credentials.
+  if (Object.keys({ ...registries.mirrors, ...registries.configs }).length === 0)
+    throw invalid("the file", "names no registry; to remove the cluster's registries file, use --clear");
   if (registries.configs["*"]?.auth !== undefined)
     throw invalid("configs.*.auth", "is not supported: name each registry that may receive the credentials");
   return { ...registries, configs: { ...configsOfMirrors(registries), ...registries.configs } };

@@ -25,9 +25,8 @@ export function readRequest<const Spec extends FlagSpec>(
   const first = checked(parseFlags(spec, { argv, env }));
   const path = (first.values as { readonly config?: string }).config;
   if (path === undefined) return first;
-  const { flags, ignored } = readKubeadmConfig(readConfig(path));
-  const { endpoint, ...rest } = flags;
-  const file = Object.fromEntries(Object.entries(rest).filter(([name]) => Object.hasOwn(spec, name)));
+  const { flags, ignored } = readKubeadmConfig(readConfig(path), Object.hasOwn(spec, "standby") ? "join" : "init");
+  const { endpoint, ...file } = flags;
   const { values, positional, warnings } = checked(parseFlags(spec, { argv, env, file }));
   return {
     values,

@@ -11,7 +11,7 @@ export type ConfigResult<T> =
   /** Each names its field. */
   | { readonly ok: false; readonly problems: readonly string[] };
 
-/** Leading empty documents are skipped. */
+/** Leading empty documents are skipped. Their lines still count in messages. */
 const emptyDocuments = /^(?:[ \t]*(?:#[^\n]*)?\r?\n|---[ \t]*\r?\n)+/;
 
 /** Parses `source` with `read`, which must read every supported field. */
@@ -20,7 +20,7 @@ export function readConfigFile<T>(
   expected: ConfigKind,
   read: (fields: ConfigFields) => T,
 ): ConfigResult<T> {
-  const parsed = parseYaml(source.replace(emptyDocuments, ""));
+  const parsed = parseYaml(source.replace(emptyDocuments, (skipped) => skipped.replace(/[^\n]/g, "")));
   if (!parsed.ok) return { ok: false, problems: [parsed.message] };
   if (parsed.value === null) return { ok: false, problems: ["the file is empty"] };
   if (!isJsonObject(parsed.value)) return { ok: false, problems: ["the file does not contain a mapping"] };
