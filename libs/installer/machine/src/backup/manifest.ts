@@ -12,7 +12,7 @@ import {
   findFlagFiles,
   valuesAt,
 } from "../flag-files/find-files.ts";
-import { sharedFiles } from "../pki/shared-keys.ts";
+import { encryptionFiles, sharedFiles } from "../pki/shared-keys.ts";
 import type { ClusterSettings, MachineSettings } from "../settings/machine-settings.ts";
 
 /** `controlPlanes`: addresses of all members of the store. Throws AppError `backup.file-error`. */
@@ -21,7 +21,7 @@ export function machineManifest(
   { cluster }: MachineSettings,
   controlPlanes: readonly string[],
 ): BackupManifest {
-  const keys = sharedFiles.filter((name) => existsSync(files.pki(name)));
+  const keys = [...sharedFiles, ...encryptionFiles].filter((name) => existsSync(files.pki(name)));
   // A manifest with such a name counts as damaged.
   const named = findFlagFiles(cluster.extraArgs).filter(({ path }) => !/[\p{Cc}\\]/u.test(path));
   const encryption = named.find(({ flag }) => flag === encryptionFlag);
