@@ -23,6 +23,7 @@ export default defineConfig({
       "test/static/tidy/**",
       "**/proof/**",
     ],
+    setupFiles: ["test/harness/property-seed.config.ts"],
     // The summary at the end of a run has a failure's message, but not its diff.
     chaiConfig: { truncateThreshold: 2_000 },
     testTimeout: 20_000,

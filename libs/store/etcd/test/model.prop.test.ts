@@ -136,6 +136,22 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 2, arbitrary: fc.integer({ min: 1, max: 5 }).map((sweep) => ({ sweep })) },
 );
 
+/** Single steps rarely add up to a lease that has keys when it ends, so some histories get those steps in a row. */
+const leaseWithKeys: fc.Arbitrary<Step[]> = fc
+  .record({
+    id: fc.constantFrom(1n, 2n),
+    puts: fc.array(plainPut, { minLength: 1, maxLength: 3 }),
+    isRevoked: fc.boolean(),
+  })
+  .map(({ id, puts, isRevoked }) => [
+    { proposal: { leaseGrant: { ID: id, TTL: 1 } } },
+    ...puts.map((one) => ({ proposal: { put: { ...one, lease: id } } })),
+    isRevoked ? { proposal: { leaseRevoke: { ID: id } } } : { advanceMs: 3_000, proposal: { leaseExpire: { id } } },
+  ]);
+const history = fc
+  .array(fc.oneof({ weight: 40, arbitrary: step.map((one) => [one]) }, leaseWithKeys), { maxLength: 60, size: "max" })
+  .map((groups) => groups.flat());
+
 const covered = new Map<string, number>();
 function count(what: string): void {
   covered.set(what, (covered.get(what) ?? 0) + 1);
@@ -143,7 +159,7 @@ function count(what: string): void {
 
 test("random histories: every answer, record and error is the model's", () => {
   fc.assert(
-    fc.property(fc.array(step, { maxLength: 60, size: "max" }), fc.nat(59), (steps, dumpAt) => {
+    fc.property(history, fc.nat(59), (steps, dumpAt) => {
       const harness = new Harness();
       const model = new ReferenceModel();
       let dumped: Uint8Array[] | undefined;
