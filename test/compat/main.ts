@@ -9,7 +9,7 @@ import { join, relative, resolve } from "node:path";
 import { changed, meaningOf } from "./meaning.ts";
 import { record } from "./record.ts";
 import { linesOf, recordedData, recordedSurfaces } from "./records.ts";
-import { isPromised, missing, surfaceOf } from "./surface.ts";
+import { missing, surfaceOf } from "./surface.ts";
 import { upgrade } from "./upgrade.ts";
 
 const root = resolve(import.meta.dirname, "../..");
@@ -19,7 +19,7 @@ else if (file === undefined) throw new Error(`${flag} needs a path`);
 else if (flag === "--record") process.stdout.write(`${await record(resolve(file))}\n`);
 else if (flag === "--upgrade") process.exitCode = (await upgrade(resolve(file))) === 0 ? 0 : 1;
 else if (flag === "--meaning") writeFileSync(join(file, "meaning.txt"), `${(await meaningOf(file)).join("\n")}\n`);
-else if (flag === "--write") writeFileSync(file, `${(await surfaceOf(root)).filter(isPromised).join("\n")}\n`);
+else if (flag === "--write") writeFileSync(file, `${(await surfaceOf(root)).join("\n")}\n`);
 else throw new Error(`unknown flag ${flag}`);
 
 async function countLosses(): Promise<number> {
@@ -27,7 +27,8 @@ async function countLosses(): Promise<number> {
   const say = (line: string): void => void process.stdout.write(`${line}\n`);
   let lost = 0;
   for (const path of recordedSurfaces()) {
-    const then = linesOf(path);
+    // What the private packages export is no promise.
+    const then = linesOf(path).filter((line) => !line.startsWith("export @keelson/"));
     const gone = missing(then, surface);
     lost += gone.length;
     say(`${relative(import.meta.dirname, path)}: ${then.length - gone.length} of ${then.length} are there`);

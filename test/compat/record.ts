@@ -7,7 +7,7 @@ import { eventually, runCommand, smallControlPlane, temporaryDirectory } from ".
 import { MachineLab, placeFlags } from "../fixtures/machines/machine-lab.ts";
 import { meaningOf } from "./meaning.ts";
 import { linesOf, recordedSurfaces, releaseNetwork } from "./records.ts";
-import { isPromised, surfaceOf } from "./surface.ts";
+import { surfaceOf } from "./surface.ts";
 
 type Run = (...words: readonly string[]) => Promise<string>;
 
@@ -23,7 +23,7 @@ export async function record(checkout: string): Promise<string> {
   writeFileSync(join(folder, "meaning.txt"), `${(await meaningOf(folder)).join("\n")}\n`);
   // Last: this loads the checkout's copy of LMDB, after which ours reads wrong values.
   const known = new Set(recordedSurfaces().flatMap(linesOf));
-  const added = (await surfaceOf(checkout)).filter((line) => isPromised(line) && !known.has(line));
+  const added = (await surfaceOf(checkout)).filter((line) => !known.has(line));
   writeFileSync(join(folder, "surface.txt"), `${added.join("\n")}\n`);
   return folder;
 }

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { exportsOf } from "./exports.ts";
 import { linesOfSchema } from "./mcp-tools.ts";
 import { shapesOf } from "./shapes.ts";
-import { isPromised, missing } from "./surface.ts";
+import { missing } from "./surface.ts";
 
 test("functions are listed with the arguments they need and take, also through re-exports", () => {
   const folder = mkdtempSync(join(tmpdir(), "keelson-exports-"));
@@ -53,11 +53,6 @@ test("what is gone, or asks for more, is missing; what takes more is not", () =>
   const then = ["flag store --name", "export a function f 1..2", "export a function C.g 0..0"];
   expect(missing(then, ["flag store --name", "export a function f 1..3", "export a function C.g 0.."])).toEqual([]);
   expect(missing(then, ["export a function f 2..2", "export a function C.g 1..1"])).toEqual(then);
-});
-
-test("a record takes no internal export", () => {
-  const lines = ["export @keelson/a/internal const x", "export @keelson/a const internal", "flag store --internal"];
-  expect(lines.filter(isPromised)).toEqual(lines.slice(1));
 });
 
 test("a change of a type loses a line if it can break a user's program", { timeout: 60_000 }, () => {

@@ -1,5 +1,5 @@
 // The public interfaces, as sorted lines of text: commands, flags, gRPC and event log messages, routes, metrics,
-// package exports, the types of the libraries and of commands' JSON, and the MCP tools.
+// `keelson/client`, the types of the libraries and of commands' JSON, and the MCP tools.
 import { execFile } from "node:child_process";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -14,15 +14,10 @@ import { shapesOf } from "./shapes.ts";
 /** `root` is a checkout with its dependencies installed. */
 export async function surfaceOf(root: string): Promise<readonly string[]> {
   // The first part starts the services, which load while this process reads the sources.
-  const parts = [serviceFlags, protos, kinds, metrics, functions, clientLibrary, shapesOf, commands, ownRoutes];
+  const parts = [serviceFlags, protos, kinds, metrics, clientLibrary, shapesOf, commands, ownRoutes];
   const lines = (await Promise.all(parts.map(async (part) => part(root)))).flat();
   if (lines.includes("command keelson mcp")) lines.push(...(await mcpToolsOf(root)));
   return [...new Set(lines)].sort();
-}
-
-/** Whether a new record takes the line. `surfaceOf` lists internal exports only because the record of 0.5.0 has three. */
-export function isPromised(line: string): boolean {
-  return !/^export \S+\/internal /.test(line);
 }
 
 /** What `then` had and `now` lacks. A function may need fewer arguments and take more, and an optional result may become certain. */
@@ -162,18 +157,6 @@ function metrics(root: string): readonly string[] {
 }
 
 type Manifest = { readonly name: string; readonly exports?: Readonly<Record<string, unknown>> };
-
-function functions(root: string): readonly string[] {
-  const manifests = globSync(["libs/{*,*/*}/package.json", "{services,deploy}/*/package.json"], { cwd: root });
-  return manifests.flatMap((path) => {
-    const { name, exports = {} } = JSON.parse(readFileSync(join(root, path), "utf8")) as Manifest;
-    return Object.entries(exports)
-      .filter(([, file]) => /^\.\/src\/(?!main\.ts)/.test(String(file)))
-      .flatMap(([subpath, file]) =>
-        exportsOf(join(root, dirname(path), String(file))).map((line) => `export ${name}${subpath.slice(1)} ${line}`),
-      );
-  });
-}
 
 /** `keelson/client`, at the source of the file that the npm package names. */
 function clientLibrary(root: string): readonly string[] {

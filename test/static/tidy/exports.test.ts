@@ -1,5 +1,4 @@
-// Whatever a release exports must work in every later one (test/compat). So a package exports a new function, class or
-// constant only if another package uses it.
+// A package exports a new function, class or constant only if another package uses it.
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
