@@ -1,8 +1,7 @@
 // Renews the certificates in kubeconfig files in place, as a renewal tool would.
-import { X509Certificate } from "node:crypto";
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { must } from "@keelson/base";
-import { issueCertificate, type KeyPair } from "@keelson/pki";
+import { issueCertificate, type KeyPair, namesOf } from "@keelson/pki";
 
 const embedded = /(client-(certificate|key)-data: )(\S+)/g;
 
@@ -10,12 +9,10 @@ const embedded = /(client-(certificate|key)-data: )(\S+)/g;
 export async function renewKubeconfig(path: string, authority: KeyPair, validMs: number): Promise<void> {
   const text = readFileSync(path, "utf8");
   const old = must(/client-certificate-data: (\S+)/.exec(text)?.[1], "the certificate is embedded");
-  const { subject } = new X509Certificate(Buffer.from(old, "base64"));
-  const named = (field: string): string[] =>
-    subject.split("\n").flatMap((line) => (line.startsWith(`${field}=`) ? [line.slice(field.length + 1)] : []));
+  const { commonName, organizations } = namesOf(Buffer.from(old, "base64").toString());
   const pair = await issueCertificate(authority, {
-    commonName: must(named("CN")[0], "the certificate names its user"),
-    organizations: named("O"),
+    commonName,
+    organizations,
     usage: ["client", "server"], // a node's own API is served with it
     addresses: ["127.0.0.1"],
     validMs,

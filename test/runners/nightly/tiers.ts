@@ -220,6 +220,7 @@ export const nightlyParts: readonly NightlyPart[] = [
       "the store's answers compared with etcd's, and all workload and effects scenarios with their recordings of upstream",
     commands: ({ seed }) => [
       ["test/parity/main.ts", `--seed=${seed}`],
+      ["test/parity/main.ts", "identity", `--seed=${seed}`],
       ["test/parity/main.ts", "workloads", "--replay"],
       ["test/parity/api/effects/main.ts"],
     ],

@@ -51,6 +51,7 @@ test("requests are read with all their names", async () => {
   expect(signer.read(ecRequest)).toEqual({
     commonName: "system:node:n1",
     organizations: ["system:nodes"],
+    hasOtherNames: false,
     dnsNames: ["n1.example"],
     addresses: ["10.0.0.7"],
     emails: ["a@b.c"],
@@ -92,7 +93,7 @@ test("a request of our own is read with its names, and so is the certificate", a
   };
   const signer = signerWith(await createCa("ca"));
   const request = await own.request(names, key);
-  expect(signer.read(request)).toEqual({ ...names, emails: [], uris: [] });
+  expect(signer.read(request)).toEqual({ ...names, emails: [], hasOtherNames: false, uris: [] });
   const certificate = signer.issue(order(request, ["digital signature", "server auth"]));
   const { commonName, dnsNames } = names;
   expect(own.read(certificate)).toMatchObject({ commonName, dnsNames, addresses: ["10.0.0.7", "0:0:0:0:0:0:0:1"] });

@@ -1,21 +1,17 @@
 // Compares the names in a certificate with those that it should have.
 import { isIPv6, SocketAddress } from "node:net";
+import { subjectOfCertificate } from "@keelson/base";
 import { parseCertificate } from "./pem-cache.ts";
 import type { LeafSubject } from "./x509.ts";
 
 export type Names = Required<Pick<LeafSubject, "commonName" | "organizations" | "dnsNames" | "addresses">>;
 
 export function namesOf(certificate: string): Names {
-  const { subject, subjectAltName = "" } = parseCertificate(certificate);
-  const valuesOf = (parts: readonly string[], prefix: string): readonly string[] =>
-    parts.filter((part) => part.startsWith(prefix)).map((part) => part.slice(prefix.length));
-  const [attributes, alternatives] = [subject.split("\n"), subjectAltName.split(", ")];
-  return {
-    commonName: valuesOf(attributes, "CN=").at(-1) ?? "",
-    organizations: valuesOf(attributes, "O="),
-    dnsNames: valuesOf(alternatives, "DNS:"),
-    addresses: valuesOf(alternatives, "IP Address:"),
-  };
+  const { raw, subjectAltName = "" } = parseCertificate(certificate);
+  const { commonName = "", organizations = [] } = subjectOfCertificate(raw) ?? {};
+  const valuesOf = (prefix: string): readonly string[] =>
+    subjectAltName.split(", ").flatMap((part) => (part.startsWith(prefix) ? [part.slice(prefix.length)] : []));
+  return { commonName, organizations, dnsNames: valuesOf("DNS:"), addresses: valuesOf("IP Address:") };
 }
 
 /** True when no name is missing and none is extra. Order, letter case of DNS names and spelling of addresses do not count. */

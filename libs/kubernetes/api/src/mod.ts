@@ -306,7 +306,6 @@ export * from "./deprecated.ts";
 
 // x509: certificates and certificate requests
 export { requestIn } from "./groups/certificates/certificate-signing-request.ts";
-export { pemBlocks, pemCertificates } from "./x509/pem.ts";
 export type { CertificateRequest } from "./x509/x509.ts";
 export { parseCertificate, parseCertificateRequest } from "./x509/x509.ts";
 export type { AddressPool } from "./values/address-pool.ts";

@@ -94,6 +94,18 @@ export function withoutHopByHopHeaders(headers: HttpHeaders): HttpHeaders {
   return Object.fromEntries(Object.entries(headers).filter(([name]) => !hopByHopHeaders.has(name) && !named.has(name)));
 }
 
+/** The separate values of the request's repeated headers, for those that `forwarded` passes on unchanged. */
+export function repeatedAmong(
+  forwarded: HttpHeaders,
+  { headers, repeated = {} }: Pick<HttpRequest, "headers" | "repeated">,
+): NonNullable<HttpRequest["repeated"]> {
+  // This leaves out cookies, which are joined otherwise, and headers such as Host, of which only the first counts.
+  const isJoined = (name: string, values: readonly string[]): boolean => headers[name] === values.join(", ");
+  return Object.fromEntries(
+    Object.entries(repeated).filter(([name, values]) => isJoined(name, values) && forwarded[name] === headers[name]),
+  );
+}
+
 function only(headers: HttpHeaders, names: readonly string[]): HttpHeaders {
   return Object.fromEntries(names.flatMap((name) => (headers[name] === undefined ? [] : [[name, headers[name]]])));
 }

@@ -20,9 +20,18 @@ export {
   utf8,
 } from "./bytes.ts";
 export { allocateBytes, ByteSlab } from "./byte-slab.ts";
+export type { Subject } from "./certificate-subject.ts";
+export {
+  attributeTypes,
+  attributeValues,
+  isPrintableString,
+  subjectOfCertificate,
+  subjectOfRequest,
+} from "./certificate-subject.ts";
 export { closest } from "./closest.ts";
 export { accelerateCrc32c, crc32c } from "./crc32c.ts";
 export { Deque } from "./deque.ts";
+export { type DerElement, derElements, membersOf, oidOf, sequenceIn, tags } from "./der.ts";
 export { InFlightMap } from "./in-flight-map.ts";
 export { isDockerLogRecord, toCriLogRecord } from "./docker-log.ts";
 export { documentText } from "./document-text.ts";
@@ -31,8 +40,10 @@ export type { AppErrorOptions } from "./errors.ts";
 export { AppError, messageOf } from "./errors.ts";
 export { fnv32, fnv32Offset, fnv32Step, fnv32Text, fnv64 } from "./fnv.ts";
 export { MinHeap } from "./heap.ts";
+export { fitsHeader, fromHeaderValue, headerTexts, toHeaderValue } from "./http-header.ts";
 export type { IpFamily } from "./ip.ts";
 export { formatIp, formatIpUncompressed, ipFamily, ipFromNumber, ipToNumber, parseIp, unmapIp } from "./ip.ts";
+export { type PemBlock, pemBlocks, pemCertificates } from "./pem.ts";
 export type { Prng } from "./prng.ts";
 export { createPrng } from "./prng.ts";
 export { parseProcessStat } from "./process-stat.ts";

@@ -9,8 +9,8 @@ export interface MessageHead {
   /** `:method`, `:path`, `:status` and so on. */
   readonly pseudo: Headers;
   readonly headers: Headers;
-  /** All values of the names that repeat, joined as HTTP allows it; undefined when none does. */
-  readonly repeated: Headers | undefined;
+  /** All values of the names that repeat, in order; undefined when none does. */
+  readonly repeated: Readonly<Record<string, readonly string[]>> | undefined;
   /** The list exceeded the limits, and only its beginning was kept. */
   readonly oversized: boolean;
   /** `content-length` as a number; undefined when absent. */
@@ -25,7 +25,7 @@ export type HeadKind = "request" | "response" | "trailers";
 export function readHead({ fields, oversized }: HeaderFields, kind: HeadKind): MessageHead | undefined {
   const pseudo = emptyHeaders();
   const headers = emptyHeaders();
-  let repeated: Record<string, string> | undefined;
+  let repeated: Record<string, string[]> | undefined;
   let regular = false;
   for (const field of fields) {
     const { name, value } = field;
@@ -43,14 +43,19 @@ export function readHead({ fields, oversized }: HeaderFields, kind: HeadKind): M
       headers[name] = value;
       continue;
     }
-    repeated ??= emptyHeaders();
-    repeated[name] = `${repeated[name] ?? first}${name === "cookie" ? "; " : ", "}${value}`;
+    repeated ??= Object.create(null) as Record<string, string[]>;
+    (repeated[name] ??= [first]).push(value);
   }
   if (!oversized && !isComplete(pseudo, kind)) return undefined;
   const length = headers["content-length"];
   if (length !== undefined && !/^\d{1,15}$/.test(length)) return undefined;
   const contentLength = length === undefined ? undefined : Number(length);
   return { pseudo, headers, repeated, oversized, contentLength, memo: undefined };
+}
+
+/** All values of a header as one, joined as HTTP allows it (§8.2.3). */
+export function joinValues(name: string, values: readonly string[]): string {
+  return values.join(name === "cookie" ? "; " : ", ");
 }
 
 const pseudoNames: Readonly<Record<HeadKind, Readonly<Record<string, true>>>> = {

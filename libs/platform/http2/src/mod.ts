@@ -5,6 +5,7 @@ export { errorCode } from "./errors.ts";
 export { HeaderList } from "./hpack-encoder.ts";
 export { outputBytesSoftMax } from "./limits.ts";
 export type { Headers, MessageHead } from "./message-head.ts";
+export { joinValues } from "./message-head.ts";
 export type { Role } from "./settings.ts";
 export type { StreamReceiver } from "./stream.ts";
 export { Stream } from "./stream.ts";

@@ -5,6 +5,8 @@
 export type CertificateRequest = {
   readonly commonName: string;
   readonly organizations: readonly string[];
+  /** The request names more than these fields show: a second common name, another attribute, or another kind of alternative name. */
+  readonly hasOtherNames: boolean;
   readonly dnsNames: readonly string[];
   readonly addresses: readonly string[];
   readonly emails: readonly string[];
@@ -12,7 +14,7 @@ export type CertificateRequest = {
 };
 
 export type CertificateOrder = {
-  /** PEM. Only the subject, alternative names and public key are taken from it. */
+  /** PEM. The certificate gets its public key, the names that `read` returns, and attributes that name no user, such as a country. */
   readonly request: string;
   /** As in a CertificateSigningRequest: `digital signature`, `client auth`, …. */
   readonly usages: readonly string[];

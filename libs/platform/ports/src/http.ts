@@ -4,7 +4,10 @@
 import type { ByteStream } from "./byte-stream.ts";
 import type { ServerTls, TlsMaterial } from "./rpc.ts";
 
-/** Lower-case names. A header that came more than once is joined with ", ". */
+/**
+ * Lower-case names. A header that came more than once is joined with ", ". A value has one character for each byte, in both
+ * directions: text needs `toHeaderValue` and `fromHeaderValue` of @keelson/base.
+ */
 export type HttpHeaders = Readonly<Record<string, string>>;
 
 export interface HttpRequest {
@@ -14,10 +17,12 @@ export interface HttpRequest {
   /** Without the leading "?"; empty when absent. */
   readonly query: string;
   readonly headers: HttpHeaders;
+  /** The separate values of each header that came more than once. Names of users and groups are read with `headerTexts`. */
+  readonly repeated?: Readonly<Record<string, readonly string[]>> | undefined;
   readonly remoteAddress: string;
   /** Equal for the requests of one HTTP/2 connection, and different from that of any other. */
   readonly connectionId?: string | undefined;
-  /** Subject of the verified client certificate. */
+  /** Subject of the verified client certificate. One without a common name counts as none. */
   readonly clientCertificate:
     | {
         readonly commonName: string;
@@ -84,8 +89,8 @@ export interface HttpClientRequest {
   /** Path with query, percent-encoded. */
   readonly target: string;
   readonly headers?: HttpHeaders;
-  /** Sent as one header line per value, for servers that do not split lists. */
-  readonly repeated?: Readonly<Record<string, readonly string[]>>;
+  /** Sent as one header line per value, for servers that do not split lists. They replace `headers` of the same name. */
+  readonly repeated?: HttpRequest["repeated"];
   readonly body?: Uint8Array;
   /** A streamed body of any length, instead of `body`. */
   readonly pieces?: AsyncIterable<Uint8Array>;

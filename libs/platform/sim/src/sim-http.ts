@@ -308,6 +308,7 @@ function requestOf(request: HttpClientRequest, remoteAddress: string): HttpReque
     path: mark < 0 ? request.target : request.target.slice(0, mark),
     query: mark < 0 ? "" : request.target.slice(mark + 1),
     headers: { ...request.headers, ...joined(request.repeated) },
+    repeated: request.repeated,
     remoteAddress,
     clientCertificate: undefined,
     body: async (maxBytes) => {

@@ -1,9 +1,9 @@
 // Proxies requests to aggregated API servers, with the user's identity in front-proxy headers. The user has already
 // been authenticated and authorized, and their credentials are not forwarded.
-import { serviceUnavailable, tooManyRequests } from "@keelson/api";
-import { AppError, messageOf, utf8 } from "@keelson/base";
+import { badRequest, serviceUnavailable, tooManyRequests } from "@keelson/api";
+import { AppError, fitsHeader, messageOf, toHeaderValue, utf8 } from "@keelson/base";
 import type { HttpHeaders } from "@keelson/ports";
-import { proxyResponse, proxyUpgrade, withoutHopByHopHeaders } from "@keelson/relay";
+import { proxyResponse, proxyUpgrade, repeatedAmong, withoutHopByHopHeaders } from "@keelson/relay";
 import type { UserInfo } from "@keelson/rest";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
@@ -28,6 +28,12 @@ export async function proxyToAggregated(
   api: RemoteApi,
 ): Promise<Answer> {
   if (!api.isAvailable) return answerFailure(serviceUnavailable(unable));
+  // The aggregated server would take the user " alice" for "alice".
+  const unfit = namesOf(context.user).find((name) => !fitsHeader(name));
+  if (unfit !== undefined)
+    return answerFailure(
+      badRequest(`the name ${JSON.stringify(unfit)} cannot be passed on to ${api.name} in a header`),
+    );
   const { telemetry } = parts.world;
   const { servers } = parts.aggregation;
   // Limit pending requests, so that a hanging server cannot use up this server's capacity.
@@ -64,7 +70,7 @@ async function send(
   const { request, response, info } = context;
   const target = request.query === "" ? request.path : `${request.path}?${request.query}`;
   const headers: HttpHeaders = { ...headersFor(context), host };
-  const repeated = userHeaders(context.user);
+  const repeated = { ...repeatedAmong(headers, request), ...userHeaders(context.user) };
   if (response.switchProtocols !== undefined) {
     await proxyUpgrade({ origin, target, request, response, headers, repeated, clock });
     return { kind: "streamed" };
@@ -105,13 +111,19 @@ function headersFor({ request }: RequestContext): HttpHeaders {
 
 /** One header per value, because receivers do not split lists. */
 export function userHeaders({ name, uid, groups, extra }: UserInfo): Readonly<Record<string, readonly string[]>> {
-  const extras = Object.entries(extra).map(([key, values]) => [`x-remote-extra-${escapedKey(key)}`, values] as const);
-  return {
-    "x-remote-user": [name],
-    ...(uid === "" ? {} : { "x-remote-uid": [uid] }),
-    ...(groups.length === 0 ? {} : { "x-remote-group": groups }),
-    ...Object.fromEntries(extras),
-  };
+  const lists = [
+    ["x-remote-user", [name]],
+    ["x-remote-uid", uid === "" ? [] : [uid]],
+    ["x-remote-group", groups],
+    ...Object.entries(extra).map(([key, values]) => [`x-remote-extra-${escapedKey(key)}`, values] as const),
+  ] as const;
+  return Object.fromEntries(
+    lists.filter(([, values]) => values.length > 0).map(([header, values]) => [header, values.map(toHeaderValue)]),
+  );
+}
+
+function namesOf({ name, uid, groups, extra }: UserInfo): readonly string[] {
+  return [name, uid, ...groups, ...Object.values(extra).flat()];
 }
 
 /** Keys such as `authentication.kubernetes.io/pod-name` contain characters that are invalid in header names. */

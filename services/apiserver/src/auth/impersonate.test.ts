@@ -12,7 +12,7 @@ const authorizer = {
 function actAsNode(name: string, node: string) {
   const user = { name, uid: "", groups: [], extra: { "authentication.kubernetes.io/node-name": ["n1"] } };
   const request = resourceAttributes({ user, verb: "list", resource: "pods" });
-  return impersonate(request, { "impersonate-user": `system:node:${node}` }, authorizer);
+  return impersonate(request, { headers: { "impersonate-user": `system:node:${node}` } }, authorizer);
 }
 
 it("a service account may impersonate only the node that its token is bound to", async () => {

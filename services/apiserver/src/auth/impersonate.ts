@@ -3,7 +3,8 @@
 import { badRequest, dnsSubdomainProblems, forbidden } from "@keelson/api";
 import { domainPrefixedPathProblems } from "@keelson/api/internal";
 import { type Attributes, forbiddenMessage, resourceAttributes, type UserInfo } from "@keelson/rest";
-import type { HttpHeaders } from "@keelson/ports";
+import { headerTexts } from "@keelson/base";
+import type { HttpRequest } from "@keelson/ports";
 import type { Outcome } from "../outcome.ts";
 import type { Authorizer } from "./authorizer.ts";
 import { associatedNodeOf, serviceAccountOf } from "./service-account-users.ts";
@@ -16,19 +17,21 @@ export type Impersonation = {
 
 type Mode = "associated-node" | "arbitrary-node" | "serviceaccount" | "user-info";
 
+type RequestHeaders = Pick<HttpRequest, "headers" | "repeated">;
+
 const authenticationGroup = "authentication.k8s.io";
 
 /** Returns whom `request` acts as; undefined if it has no impersonation headers. */
 export async function impersonate(
   request: Attributes,
-  headers: HttpHeaders,
+  sent: RequestHeaders,
   authorizer: Pick<Authorizer, "ask">,
 ): Promise<Outcome<Impersonation | undefined>> {
   const wanted: UserInfo = {
-    name: headers["impersonate-user"] ?? "",
-    groups: split(headers["impersonate-group"]),
-    uid: headers["impersonate-uid"] ?? "",
-    extra: extraOf(headers),
+    name: headerTexts(sent, "impersonate-user")[0] ?? "",
+    groups: headerTexts(sent, "impersonate-group"),
+    uid: headerTexts(sent, "impersonate-uid")[0] ?? "",
+    extra: extraOf(sent),
   };
   if (wanted.name === "") {
     if (hasOnlyName(wanted)) return { ok: true, value: undefined };
@@ -126,11 +129,12 @@ function hasOnlyName({ groups, uid, extra }: UserInfo): boolean {
   return groups.length === 0 && uid === "" && Object.keys(extra).length === 0;
 }
 
-function extraOf(headers: HttpHeaders): Record<string, readonly string[]> {
+function extraOf(sent: RequestHeaders): Record<string, readonly string[]> {
   const extra: Record<string, readonly string[]> = Object.create(null) as Record<string, readonly string[]>;
-  for (const name of Object.keys(headers)) {
-    if (name.startsWith("impersonate-extra-"))
-      extra[decodeKey(name.slice("impersonate-extra-".length))] = split(headers[name]);
+  for (const name of Object.keys(sent.headers)) {
+    if (!name.startsWith("impersonate-extra-")) continue;
+    const key = decodeKey(name.slice("impersonate-extra-".length));
+    extra[key] = [...(extra[key] ?? []), ...headerTexts(sent, name)];
   }
   return extra;
 }
@@ -141,13 +145,4 @@ function decodeKey(text: string): string {
   } catch {
     return text; // keep a malformed escape as it is
   }
-}
-
-function split(value: string | undefined): string[] {
-  return value === undefined
-    ? []
-    : value
-        .split(",")
-        .map((part) => part.trim())
-        .filter((part) => part !== "");
 }

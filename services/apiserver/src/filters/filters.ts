@@ -43,7 +43,7 @@ async function authenticateAndAudit(parts: FilterParts, unknown: RequestContext)
 async function actAs(parts: FilterParts, context: RequestContext): Promise<Filtered> {
   const { headers } = context.request;
   const attempt = (authorizer: Pick<Authorizer, "ask">) =>
-    impersonate(attributesOf(context.info, context.user), headers, authorizer);
+    impersonate(attributesOf(context.info, context.user), context.request, authorizer);
   const isAsked = Boolean(headers["impersonate-user"]);
   const decided = isAsked ? context.latencies?.start("impersonation") : undefined;
   const acting = await (isAsked

@@ -1,5 +1,5 @@
 // Sends responses: media type, common headers, warnings, and compression of large bodies.
-import { messageOf, utf8 } from "@keelson/base";
+import { messageOf, toHeaderValue, utf8 } from "@keelson/base";
 import {
   encodeProtobufObject,
   type FailureStatus,
@@ -174,5 +174,5 @@ async function sendBytes(context: RequestContext, answer: Bytes, world: RespondW
 /** RFC 7234 warning value, code 299 as Kubernetes uses it. */
 function warningText(text: string): string {
   const clean = text.replaceAll(/\p{Cc}/gu, "").slice(0, 1024);
-  return `299 - "${clean.replaceAll("\\", "\\\\").replaceAll('"', '\\"')}"`;
+  return toHeaderValue(`299 - "${clean.replaceAll("\\", "\\\\").replaceAll('"', '\\"')}"`);
 }

@@ -2,7 +2,7 @@
 // response are rewritten, so that they work in a browser behind `kubectl proxy`.
 import { AppError, messageOf } from "@keelson/base";
 import { badRequest, type Kind, type KubeObject, serviceUnavailable } from "@keelson/api";
-import type { HttpClientResponse, HttpHeaders, HttpOrigin } from "@keelson/ports";
+import type { HttpClientResponse, HttpHeaders, HttpOrigin, HttpRequest } from "@keelson/ports";
 import {
   decodeSegment,
   first,
@@ -12,7 +12,7 @@ import {
   proxiedLink,
   type ProxyName,
 } from "@keelson/rest";
-import { proxyResponse, proxyUpgrade, withoutHopByHopHeaders } from "@keelson/relay";
+import { proxyResponse, proxyUpgrade, repeatedAmong, withoutHopByHopHeaders } from "@keelson/relay";
 import { proxyResponseTimeoutMs } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
@@ -61,12 +61,13 @@ async function serveProxy(
   // The Host header is also the name that the backend's certificate must have, where that is verified.
   const { tls } = backend.value;
   const headers = tls === undefined || tls.isUnverified === true ? headersFor(context) : withoutHost;
+  const repeated = repeatedAmong(headers, request);
   const target = `${path || "/"}${query}`;
   const origin = parts.world.httpClient.origin(backend.value.url, backend.value.tls, { network: "cluster" });
   try {
     if (response.switchProtocols !== undefined)
-      await proxyUpgrade({ origin, target, request, response, headers, clock: parts.world.clock });
-    else await send(origin, context, { target, headers, place });
+      await proxyUpgrade({ origin, target, request, response, headers, repeated, clock: parts.world.clock });
+    else await send(origin, context, { target, headers, repeated, place });
     return { kind: "streamed" };
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
@@ -107,12 +108,17 @@ function headersFor({ request }: RequestContext): HttpHeaders {
   };
 }
 
-type ProxyExchange = { readonly target: string; readonly headers: HttpHeaders; readonly place: LinkPlace };
+type ProxyExchange = {
+  readonly target: string;
+  readonly headers: HttpHeaders;
+  readonly repeated: HttpRequest["repeated"];
+  readonly place: LinkPlace;
+};
 
 async function send(
   origin: HttpOrigin,
   context: RequestContext,
-  { target, headers, place }: ProxyExchange,
+  { target, headers, repeated, place }: ProxyExchange,
 ): Promise<void> {
   const { request, response } = context;
   const hasBody = headers["content-length"] !== undefined || request.headers["transfer-encoding"] !== undefined;
@@ -121,6 +127,7 @@ async function send(
     method: request.method,
     target,
     headers,
+    repeated,
     timeoutMs: proxyResponseTimeoutMs,
     ...body,
   });

@@ -1,6 +1,6 @@
 // Serves /controlplane: the store's members as this API server reaches them, and the expiry of its certificates.
-import { parseCertificate, pemBlocks } from "@keelson/api";
-import { AppError } from "@keelson/base";
+import { parseCertificate } from "@keelson/api";
+import { AppError, pemBlocks } from "@keelson/base";
 import type { EtcdClient, MemberStatus } from "@keelson/feeds";
 import type { TlsFiles } from "../tls-files.ts";
 import type { ApiserverWorld, HostFiles } from "../world.ts";

@@ -1,6 +1,7 @@
 // The change feed of an API server, over Node's HTTP client.
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { createNodeClock, productVersion } from "@keelson/adapters/node";
+import { toHeaderValue } from "@keelson/base";
 import { ApiTransport, type ClientConfig } from "@keelson/control";
 import type { FeedSelection } from "@keelson/history/feed-events";
 import { apiSource, type FeedSource } from "@keelson/history/internal";
@@ -21,7 +22,10 @@ export function clusterSource(
   { selection, onWarning, as }: ClusterSourceOptions,
 ): FeedSource {
   const clock = createNodeClock();
-  const headers = { "user-agent": `keelson/${productVersion}`, ...(as !== undefined && { "impersonate-user": as }) };
+  const headers = {
+    "user-agent": `keelson/${productVersion}`,
+    ...(as !== undefined && { "impersonate-user": toHeaderValue(as) }),
+  };
   const options = { http: createNodeHttpClient(), clock, headers, timeoutMs };
   let connections = 0;
   const connect = (): ApiTransport => {

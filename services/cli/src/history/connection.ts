@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { createNodeClock, productVersion } from "@keelson/adapters/node";
-import { AppError } from "@keelson/base";
+import { AppError, toHeaderValue } from "@keelson/base";
 import { ApiTransport, type ClientConfig, type TransportOptions } from "@keelson/control";
 import type { RecordingStatus } from "@keelson/history";
 import { HistoryClient } from "@keelson/history/client";
@@ -43,7 +43,7 @@ export class Connection extends HistoryClient {
       "user-agent": `keelson/${productVersion}`,
       "keelson-command": command,
       "keelson-session": randomUUID(),
-      ...(as !== undefined && { "impersonate-user": as }),
+      ...(as !== undefined && { "impersonate-user": toHeaderValue(as) }),
     };
     const options = { http: createNodeHttpClient(), clock: createNodeClock(), headers, timeoutMs };
     const own = new ApiTransport(config, options);

@@ -66,7 +66,10 @@ export class KubeletAccess {
 
   async #userOf({ clientCertificate, headers }: HttpRequest): Promise<User | undefined> {
     if (clientCertificate !== undefined)
-      return { username: clientCertificate.commonName, groups: clientCertificate.organizations };
+      return {
+        username: clientCertificate.commonName,
+        groups: [...clientCertificate.organizations, "system:authenticated"],
+      };
     const token = /^Bearer +(\S+)$/i.exec(headers["authorization"] ?? "")?.[1];
     return token === undefined ? undefined : await this.#users.get(token, () => this.#ownerOf(token));
   }

@@ -1,7 +1,7 @@
 // One HTTP probe or hook, as upstream's kubelet sends it. Whatever the peer answers, the outcome is a result, never an
 // exception. Messages follow Go's HTTP client, since users search for them.
 import type { HTTPGetAction } from "@keelson/api";
-import { AppError, AssertionFailure, messageOf, text, utf8 } from "@keelson/base";
+import { AppError, AssertionFailure, messageOf, text, toHeaderValue, utf8 } from "@keelson/base";
 import type { Clock, HttpClient, HttpClientResponse } from "@keelson/ports";
 import { probeBodyBytesMax, probeRedirectsMax } from "../limits.ts";
 import type { ProbeResult } from "./contract.ts";
@@ -58,8 +58,7 @@ function headersOf({ action, userAgent }: HttpProbe): Readonly<Record<string, re
     ["connection", ["close"]],
   ]);
   for (const [name, list] of given) {
-    // Header values are bytes, which the client takes as Latin-1.
-    const values = list.map(({ value }) => Array.from(utf8(value), (byte) => String.fromCharCode(byte)).join(""));
+    const values = list.map(({ value }) => toHeaderValue(value));
     if (values[0] === "" && ["accept", "user-agent", "host"].includes(name)) headers.delete(name);
     else headers.set(name, values);
   }

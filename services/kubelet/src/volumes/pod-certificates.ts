@@ -2,18 +2,16 @@
 // is polled until its signer decides, and again when the certificate is due for refresh. A certificate stays in the volume
 // until the next one is issued.
 import {
-  type ObjectKey,
   keyOf,
+  type ObjectKey,
   parseCertificate,
   parseTime,
-  pemBlocks,
-  pemCertificates,
   type Pod,
   type PodCertificateProjection,
   type PodCertificateRequest,
   resources,
 } from "@keelson/api";
-import { AppError } from "@keelson/base";
+import { AppError, pemBlocks, pemCertificates } from "@keelson/base";
 import type { ApiClient, ApiOutcome } from "@keelson/control";
 import type { PodCredential } from "@keelson/pods";
 import type { Clock, NewPodKey } from "@keelson/ports";

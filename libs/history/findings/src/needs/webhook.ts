@@ -1,15 +1,6 @@
 // The API server needs the Services behind webhooks that fail closed, behind conversions and behind APIServices.
-import {
-  fieldAt,
-  type JsonValue,
-  type KubeObject,
-  numberAt,
-  objectsAt,
-  parseCertificate,
-  pemBlocks,
-  textAt,
-} from "@keelson/api";
-import { decodeBase64Loose, emptyBytes, text } from "@keelson/base";
+import { fieldAt, type JsonValue, type KubeObject, numberAt, objectsAt, parseCertificate, textAt } from "@keelson/api";
+import { decodeBase64Loose, emptyBytes, pemBlocks, text } from "@keelson/base";
 import { builtinRef, displayName, type ObjectRef } from "../cluster/object-ref.ts";
 import { labelsOf } from "../cluster/pods.ts";
 import { podsBehind, workloadsBehind } from "../cluster/services.ts";

@@ -1,5 +1,5 @@
 // The client's side of the change feed: the connection to an API server, and the loop that resumes after a failure.
-import { AppError, backoffMs } from "@keelson/base";
+import { AppError, backoffMs, fromHeaderValue } from "@keelson/base";
 import { type ApiTransport, hasStatus, lineBatches } from "@keelson/control";
 import type { Clock, HttpClientResponse, Scope } from "@keelson/ports";
 import { historyPath } from "../client.ts";
@@ -56,7 +56,7 @@ export function apiSource(connect: () => ApiTransport, { selection, clock, onWar
       throw new AppError("history.not-found", `this cluster has no change feed: ${advice}`, { cause: error });
     });
     scope.onStop(() => response.cancel());
-    for (const [, quoted = ""] of (response.headers["warning"] ?? "").matchAll(warningPattern)) {
+    for (const [, quoted = ""] of fromHeaderValue(response.headers["warning"] ?? "").matchAll(warningPattern)) {
       if (!warned.has(quoted)) onWarning(quoted.replaceAll(/\\(.)/g, "$1"));
       warned.add(quoted);
     }

@@ -1,8 +1,8 @@
 // Tests that certificates and requests are read correctly, and that damaged ones never cause an exception.
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { pemBlocks, pemCertificates } from "@keelson/base";
 import { caCertificate, nodeRequests } from "../../testing/certificates.ts";
-import { pemBlocks, pemCertificates } from "./pem.ts";
 import { keyTypeOf, parseCertificate, parseCertificateRequest } from "./x509.ts";
 
 const [certificate, request] = pemBlocks(caCertificate + nodeRequests.n1).map(({ bytes }) => bytes) as [

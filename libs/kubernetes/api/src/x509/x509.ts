@@ -1,8 +1,17 @@
 // The parts of X.509 certificates (RFC 5280) and certificate requests (RFC 2986) that validation reads. Nothing here
 // verifies a signature.
-import { text } from "@keelson/base";
+import {
+  type DerElement,
+  derElements,
+  membersOf,
+  oidOf,
+  sequenceIn,
+  type Subject,
+  subjectOfRequest,
+  tags,
+  text,
+} from "@keelson/base";
 import { parseTime } from "../values/time.ts";
-import { type DerElement, derElements, membersOf, oidOf, sequenceIn, tags } from "./der.ts";
 
 export type Certificate = {
   /** The DER of the SubjectPublicKeyInfo. */
@@ -14,6 +23,7 @@ export type Certificate = {
 };
 
 export type CertificateRequest = {
+  readonly subject: Subject;
   /** The DER of the SubjectPublicKeyInfo. */
   readonly publicKey: Uint8Array;
   readonly signed: Uint8Array;
@@ -22,13 +32,14 @@ export type CertificateRequest = {
   readonly signature: Uint8Array;
 };
 
-const [versionTag, extensionsTag, dnsNameTag] = [0xa0, 0xa3, 0x82];
+const [extensionsTag, dnsNameTag] = [0xa3, 0x82];
 const [basicConstraints, subjectAltName] = ["2.5.29.19", "2.5.29.17"];
 
 /** Undefined if the bytes are not a certificate. */
 export function parseCertificate(der: Uint8Array): Certificate | undefined {
   const fields = membersOf(signedParts(der)?.body);
-  const [serial, , , validity, subject, key, ...rest] = fields[0]?.tag === versionTag ? fields.slice(1) : fields;
+  const [serial, , , validity, subject, key, ...rest] =
+    fields[0]?.tag === tags.certificateVersion ? fields.slice(1) : fields;
   const [notBeforeMs, notAfterMs] = membersOf(validity).map(timeOf);
   if (serial?.tag !== tags.integer || subject?.tag !== tags.sequence || !isPublicKey(key)) return undefined;
   if (notBeforeMs === undefined || notAfterMs === undefined) return undefined;
@@ -48,10 +59,12 @@ export function parseCertificate(der: Uint8Array): Certificate | undefined {
 /** Undefined if the bytes are not a PKCS #10 request. */
 export function parseCertificateRequest(der: Uint8Array): CertificateRequest | undefined {
   const parts = signedParts(der);
-  const [version, subject, key] = membersOf(parts?.body);
-  if (parts === undefined || version?.tag !== tags.integer || subject?.tag !== tags.sequence || !isPublicKey(key))
+  const [version, , key] = membersOf(parts?.body);
+  const subject = subjectOfRequest(der);
+  if (parts === undefined || version?.tag !== tags.integer || subject === undefined || !isPublicKey(key))
     return undefined;
-  return { publicKey: key.bytes, signed: parts.body.bytes, algorithm: parts.algorithm, signature: parts.signature };
+  const { body, algorithm, signature } = parts;
+  return { subject, publicKey: key.bytes, signed: body.bytes, algorithm, signature };
 }
 
 const curves: ReadonlyMap<string, string> = new Map([

@@ -1,6 +1,6 @@
 // How a request says who sends it, and what a person is told when the server does not accept that.
 import { type JsonObject, listAt, objectAt, textAt } from "@keelson/api";
-import { utf8 } from "@keelson/base";
+import { toHeaderValue, utf8 } from "@keelson/base";
 import type { HttpClientResponse, HttpHeaders, HttpOrigin } from "@keelson/ports";
 import { failureOf, readJson } from "./body.ts";
 import type { ClientConfig } from "./kubeconfig.ts";
@@ -18,7 +18,8 @@ export function impersonationOf({ fields, title }: Entry): Impersonation | undef
   const user = setting(fields, "as");
   const uid = setting(fields, "as-uid");
   const extra = objectAt(fields, "as-user-extra");
-  const valuesOf = (of: JsonObject, name: string): string[] => listAt(of, name).map((value) => asBytes(textAt(value)));
+  const valuesOf = (of: JsonObject, name: string): string[] =>
+    listAt(of, name).map((value) => toHeaderValue(textAt(value)));
   const lists = [
     ["impersonate-group", valuesOf(fields, "as-groups")] as const,
     ...Object.keys(extra).map((key) => [`impersonate-extra-${encodeURIComponent(key)}`, valuesOf(extra, key)] as const),
@@ -26,13 +27,11 @@ export function impersonationOf({ fields, title }: Entry): Impersonation | undef
   if (user === undefined && (uid !== undefined || lists.length > 0))
     throw invalid(`${title} has as-uid, as-groups or as-user-extra, which need as`);
   if (user === undefined) return undefined;
-  const headers = { "impersonate-user": asBytes(user), ...(uid !== undefined && { "impersonate-uid": asBytes(uid) }) };
+  const headers = {
+    "impersonate-user": toHeaderValue(user),
+    ...(uid !== undefined && { "impersonate-uid": toHeaderValue(uid) }),
+  };
   return { headers, repeated: Object.fromEntries(lists) };
-}
-
-/** A header has one character for each byte, and servers read those as UTF-8. */
-function asBytes(value: string): string {
-  return String.fromCharCode(...utf8(value));
 }
 
 /** The single-valued headers of the configuration's identity. Call it for each request, since a token may be rotated. */

@@ -1,15 +1,16 @@
 // Auto-approves kubelet client CSRs if a SubjectAccessReview shows that the requester is authorized, so revoking the
 // permission stops approvals. Other CSRs need manual approval.
 import {
-  idlePlan,
-  nodeNetworkSigner,
-  resources,
-  trigger,
   type CertificateSigningRequest,
   type ControllerSpec,
+  dnsSubdomainProblems,
+  idlePlan,
+  nodeNetworkSigner,
   type ObjectView,
   type Plan,
   type PlanContext,
+  resources,
+  trigger,
 } from "@keelson/api";
 import type { CertificateAuthority } from "@keelson/ports";
 import { approve, isDecided } from "./decisions.ts";
@@ -29,6 +30,7 @@ export type ApprovingOptions = {
 
 const type = resources.certificatesigningrequests;
 const signerName = "kubernetes.io/kube-apiserver-client-kubelet";
+const userPrefix = "system:node:";
 const reviewRetryMs = 1_000;
 
 export function certificateApprover(options: ApprovingOptions): ControllerSpec {
@@ -51,6 +53,8 @@ function planApproval(view: ObjectView, key: string, { context, options }: World
   const asked = readRequest(ca, textOf(request));
   if (typeof asked === "string" || signerRules[signerName]?.(asked, request.spec.usages ?? []) !== undefined)
     return idlePlan();
+  if (asked.hasOtherNames || dnsSubdomainProblems(asked.commonName.slice(userPrefix.length)).length > 0)
+    return idlePlan("needs manual approval: the subject is not exactly that of a node");
   const rights: readonly NodeSubresource[] =
     request.spec.username === asked.commonName ? ["selfnodeclient", "nodeclient"] : ["nodeclient"];
   const answers = rights.map((right) => mayAsk(request, right));

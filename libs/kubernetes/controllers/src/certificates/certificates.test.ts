@@ -15,6 +15,7 @@ const nothing: CertificateRequest = {
   dnsNames: [],
   addresses: [],
   emails: [],
+  hasOtherNames: false,
   uris: [],
 };
 const node: CertificateRequest = { ...nothing, commonName: "system:node:n1", organizations: ["system:nodes"] };

@@ -21,7 +21,15 @@ function isApproved(asked: Partial<CertificateRequest>, spec: object = {}): bool
     },
   };
   const subject = { commonName: "system:pod-network:n1", organizations: ["system:pod-networks"] };
-  const read = (): CertificateRequest => ({ ...subject, dnsNames: [], addresses: [], emails: [], uris: [], ...asked });
+  const read = (): CertificateRequest => ({
+    ...subject,
+    dnsNames: [],
+    addresses: [],
+    emails: [],
+    hasOtherNames: false,
+    uris: [],
+    ...asked,
+  });
   const approver = certificateApprover({ authority: { read }, mayAsk: () => true });
   return approver.plan(tableView([request]), "r", contextAt()).steps.length > 0;
 }

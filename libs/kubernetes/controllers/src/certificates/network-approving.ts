@@ -30,7 +30,7 @@ export function planNetworkApproval(
     ({ prefix, group }) =>
       commonName === `${prefix}${node}` && organizations.length === 1 && organizations[0] === group,
   );
-  if (!isOwn || [...dnsNames, ...addresses, ...emails, ...uris].length > 0) return idlePlan();
+  if (!isOwn || asked.hasOtherNames || [...dnsNames, ...addresses, ...emails, ...uris].length > 0) return idlePlan();
   const message = "Auto approving the client certificate of a node's pod network or proxy.";
   return { steps: [[approve(request, message, nowMs)]], why: "requested by a node for its own pod network or proxy" };
 }

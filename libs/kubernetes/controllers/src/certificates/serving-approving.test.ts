@@ -12,6 +12,7 @@ const usual: CertificateRequest = {
   dnsNames: ["n1"],
   addresses: ["10.0.0.1"],
   emails: [],
+  hasOtherNames: false,
   uris: [],
 };
 

@@ -50,6 +50,7 @@ function plan(view: ObjectView, key: string, { ca, context }: World): Plan {
   const asked = readRequest(ca, textOf(request));
   if (typeof asked === "string" || signerRules[signerName]?.(asked, request.spec.usages ?? []) !== undefined)
     return idlePlan();
+  if (asked.hasOtherNames) return idlePlan("needs manual approval: the subject is not exactly that of a node");
   const node = requestingNode(request, asked, view);
   if (node === undefined) return idlePlan("needs manual approval: the requester is not a known node");
   const foreign = foreignHost(asked, node, view);

@@ -35,7 +35,7 @@ function isOwn(host: string, apiServer = "10.0.0.1", text = configuration): bool
     data: { ClusterConfiguration: text },
   };
   const hosts = { dnsNames: isAddress ? [] : [host], addresses: isAddress ? [host] : [] };
-  const request = { commonName: "", organizations: [], emails: [], uris: [], ...hosts };
+  const request = { commonName: "", organizations: [], emails: [], hasOtherNames: false, uris: [], ...hosts };
   const view = tableView([node, nodeOf("n2", "second.example.com"), endpoints, config]);
   return foreignHost(request, node, view) === undefined;
 }

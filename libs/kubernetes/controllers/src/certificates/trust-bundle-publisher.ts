@@ -6,13 +6,11 @@ import {
   type ControllerSpec,
   type ObjectView,
   parseCertificate,
-  pemBlocks,
-  pemCertificates,
   type Plan,
   resources,
   trigger,
 } from "@keelson/api";
-import { fnv32, utf8 } from "@keelson/base";
+import { fnv32, pemBlocks, pemCertificates, utf8 } from "@keelson/base";
 import { updateOf } from "../shared/update.ts";
 
 const type = resources.clustertrustbundles;

@@ -1,11 +1,6 @@
 // The content of a projected `clusterTrustBundle` file.
-import {
-  type ClusterTrustBundle,
-  type ClusterTrustBundleProjection,
-  pemCertificates,
-  selectorMatches,
-  selectorOf,
-} from "@keelson/api";
+import { pemCertificates } from "@keelson/base";
+import { type ClusterTrustBundle, type ClusterTrustBundleProjection, selectorMatches, selectorOf } from "@keelson/api";
 
 /** The distinct certificates of the selected bundles, sorted, so that the file changes only when the set does. */
 export function trustAnchors(

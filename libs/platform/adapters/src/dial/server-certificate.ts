@@ -1,5 +1,6 @@
 // What a client checks of a server's certificate after OpenSSL has verified its chain: the name, and the few points in
 // which OpenSSL is more lenient than Go's crypto/x509. Messages are Go's, since users search for them.
+import { subjectOfCertificate } from "@keelson/base";
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { DetailedPeerCertificate, PeerCertificate } from "node:tls";
@@ -42,7 +43,7 @@ function nameProblem(certificate: X509Certificate, host: string): string | undef
   const names = alternativeNames(certificate, "DNS");
   if (names.some((name) => matches(name.toLowerCase(), host.toLowerCase()))) return undefined;
   if (names.length > 0) return `certificate is valid for ${names.join(", ")}, not ${host}`;
-  return certificate.subject?.split("\n").includes(`CN=${host}`)
+  return subjectOfCertificate(certificate.raw)?.commonName === host
     ? "certificate relies on legacy Common Name field, use SANs instead"
     : `certificate is not valid for any names, but wanted to match ${host}`;
 }

@@ -9,6 +9,7 @@ import { AppError, messageOf } from "@keelson/base";
 import type { RpcTraffic, ServerTls } from "@keelson/ports";
 import { plainSerial } from "../identity/revocation-list.ts";
 import type { ConnectionBudget } from "../node/connection-budget.ts";
+import { clientCertificateOf } from "../identity/client-certificate.ts";
 import { chainLengthMax, prefaceTimeoutMs } from "./limits.ts";
 
 export interface Acceptor {
@@ -167,7 +168,7 @@ function isAllowed(socket: TLSSocket, tls: ServerTls): boolean {
   if (allowedCommonNames === undefined && allowedHostnames === undefined) return true;
   const certificate = socket.authorized ? socket.getPeerX509Certificate() : undefined;
   if (certificate === undefined) return false;
-  const commonName = socket.getPeerCertificate().subject.CN as string | string[] | undefined;
+  const commonName = clientCertificateOf(socket)?.commonName;
   if (allowedCommonNames?.every((name) => name !== commonName) === true) return false;
   const isValidFor = (host: string): boolean =>
     (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;

@@ -2,7 +2,6 @@
 // through untouched. An RpcError ends the call with its status; anything else is logged and becomes UNKNOWN with the
 // message. Plain HTTP requests on the same port, by HTTP/1 or HTTP/2, go to `plainHttp`, if given.
 import type { Socket } from "node:net";
-import type { TLSSocket } from "node:tls";
 import { messageOf } from "@keelson/base";
 import { errorCode, type MessageHead, type Stream } from "@keelson/http2";
 import {
@@ -20,6 +19,7 @@ import {
   type UnaryHandler,
 } from "@keelson/ports";
 import type { ConnectionBudget } from "../node/connection-budget.ts";
+import { clientCertificateOf } from "../identity/client-certificate.ts";
 import { openAcceptor } from "./acceptor.ts";
 import { ConnectionPump, type PumpEvents } from "./connection-pump.ts";
 import { Intake } from "./intake.ts";
@@ -218,9 +218,7 @@ class ServerConnection implements CallHost {
   }
 
   get peerCommonName(): string | undefined {
-    return (this.#peerCommonName ??= {
-      name: commonName(this.#socket as Socket & Partial<Pick<TLSSocket, "authorized" | "getPeerCertificate">>),
-    }).name;
+    return (this.#peerCommonName ??= { name: clientCertificateOf(this.#socket)?.commonName }).name;
   }
 
   keepAlive(pump: ConnectionPump): void {
@@ -238,12 +236,6 @@ class ServerConnection implements CallHost {
     clearInterval(this.#interval);
     clearTimeout(this.#deadline);
   }
-}
-
-function commonName(socket: Partial<Pick<TLSSocket, "authorized" | "getPeerCertificate">>): string | undefined {
-  if (socket.authorized !== true) return undefined;
-  const name = socket.getPeerCertificate?.().subject?.CN as string | string[] | undefined;
-  return Array.isArray(name) ? name[0] : name;
 }
 
 function serverOf(registration: RpcRegistration): Serve {

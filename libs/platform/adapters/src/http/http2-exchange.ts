@@ -1,7 +1,7 @@
 // One request and its response on a stream of @keelson/http2. Implements the HttpRequest and HttpResponse ports
 // directly, without Node's stream objects.
 import { AppError, concatBytes } from "@keelson/base";
-import { HeaderList, type MessageHead, type Stream, type StreamReceiver } from "@keelson/http2";
+import { HeaderList, joinValues, type MessageHead, type Stream, type StreamReceiver } from "@keelson/http2";
 import type { HttpHeaders, HttpRequest, HttpResponse } from "@keelson/ports";
 import { apiHeaderBytesMax, earlyResponseLingerMs, responseBytesMax } from "./limits.ts";
 
@@ -10,7 +10,9 @@ export type Client = Pick<HttpRequest, "remoteAddress" | "connectionId" | "clien
   closeConnection(): void;
 };
 
-type RequestHead = Pick<HttpRequest, "method" | "path" | "query" | "headers"> & { readonly isTooLarge: boolean };
+type RequestHead = Pick<HttpRequest, "method" | "path" | "query" | "headers" | "repeated"> & {
+  readonly isTooLarge: boolean;
+};
 
 type BodyReader = {
   readonly maxBytes: number;
@@ -71,6 +73,10 @@ export class Http2Exchange implements HttpRequest, HttpResponse, StreamReceiver 
 
   get headers(): HttpHeaders {
     return this.#head.headers;
+  }
+
+  get repeated(): HttpRequest["repeated"] {
+    return this.#head.repeated;
   }
 
   get remoteAddress(): string {
@@ -270,7 +276,8 @@ function readHead({ pseudo, headers, repeated, oversized }: MessageHead): Reques
   const authority = pseudo[":authority"];
   let bytes = target.length;
   for (const [name, first] of Object.entries(headers)) {
-    const value = (single.has(name) ? undefined : repeated?.[name]) ?? first;
+    const values = single.has(name) ? undefined : repeated?.[name];
+    const value = values === undefined ? first : joinValues(name, values);
     all[name] = value;
     bytes += name.length + value.length;
   }
@@ -280,6 +287,7 @@ function readHead({ pseudo, headers, repeated, oversized }: MessageHead): Reques
     path: mark < 0 ? target : target.slice(0, mark),
     query: mark < 0 ? "" : target.slice(mark + 1),
     headers: all,
+    repeated,
     isTooLarge: oversized || bytes > apiHeaderBytesMax,
   };
 }
@@ -304,15 +312,9 @@ function answerHead(status: number, headers: HttpHeaders): HeaderList {
   const once: Field[] = [["date", dateNow()]];
   for (const [name, value] of Object.entries(headers)) {
     const key = name.toLowerCase();
-    if (!connectionHeaders.has(key)) (lasting.has(key) ? often : once).push([key, octetsOf(value)]);
+    if (!connectionHeaders.has(key)) (lasting.has(key) ? often : once).push([key, value]);
   }
   return new HeaderList(often, once);
-}
-
-/** Encodes the value as UTF-8, one character per octet. */
-function octetsOf(value: string): string {
-  // oxlint-disable-next-line no-control-regex -- what is not ASCII
-  return /^[\0-\x7f]*$/.test(value) ? value : Buffer.from(value, "utf8").toString("latin1");
 }
 
 let date = { second: 0, text: "" };

@@ -1,7 +1,8 @@
 // The client side of one request on an HTTP/2 stream. The response body is streamed, with back-pressure on the server.
 // Created by http2-origin.ts.
-import { AppError } from "@keelson/base";
-import { errorCode, HeaderList, type MessageHead, type Stream } from "@keelson/http2";
+import { validateHeaderValue } from "node:http";
+import { AppError, messageOf, toHeaderValue } from "@keelson/base";
+import { errorCode, HeaderList, joinValues, type MessageHead, type Stream } from "@keelson/http2";
 import type { HttpClientRequest, HttpClientResponse, HttpHeaders } from "@keelson/ports";
 import type { CallLink, LinkCall } from "../grpc/client-link.ts";
 import { clientTimeoutMs, unreadBytesMax } from "./limits.ts";
@@ -189,19 +190,25 @@ function requestHead(request: HttpClientRequest, authority: string): HeaderList 
   ];
   const once: [string, string][] = [];
   for (const [name, value] of Object.entries(headers))
-    if (!left.has(name)) (lasting.has(name) ? often : once).push([name, octetsOf(value)]);
+    if (!left.has(name) && !Object.hasOwn(repeated, name)) (lasting.has(name) ? often : once).push(field(name, value));
   for (const [name, values] of Object.entries(repeated))
-    if (!left.has(name)) for (const value of values) once.push([name, value]);
+    if (!left.has(name)) for (const value of values) once.push(field(name, value));
   if (body !== undefined) once.push(["content-length", String(body.length)]);
-  return new HeaderList(often, once, octetsOf(target));
+  return new HeaderList(often, once, toHeaderValue(target));
 }
 
-/** A character for each octet. */
-function octetsOf(value: string): string {
-  // oxlint-disable-next-line no-control-regex -- what is not ASCII
-  return /^[\0-\x7f]*$/.test(value) ? value : Buffer.from(value, "utf8").toString("latin1");
+/** Rejects what HTTP/1.1 rejects. A character that is no byte would otherwise be sent as another one. */
+function field(name: string, value: string): [string, string] {
+  try {
+    validateHeaderValue(name, value);
+  } catch (error) {
+    throw new AppError("net.unreachable", messageOf(error), { retryable: true, cause: error });
+  }
+  return [name, value];
 }
 
 function joined({ headers, repeated }: MessageHead): HttpHeaders {
-  return repeated === undefined ? headers : { ...headers, ...repeated };
+  if (repeated === undefined) return headers;
+  const values = Object.entries(repeated).map(([name, all]) => [name, joinValues(name, all)] as const);
+  return { ...headers, ...Object.fromEntries(values) };
 }

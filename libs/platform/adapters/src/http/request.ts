@@ -5,6 +5,7 @@ import type { Http2ServerRequest } from "node:http2";
 import type { TLSSocket } from "node:tls";
 import { AppError, messageOf } from "@keelson/base";
 import type { HttpHeaders, HttpRequest } from "@keelson/ports";
+import { clientCertificateOf } from "../identity/client-certificate.ts";
 
 export type NodeRequest = IncomingMessage | Http2ServerRequest;
 
@@ -17,6 +18,7 @@ export function wrapRequest(request: NodeRequest): HttpRequest {
     path: mark < 0 ? url : url.slice(0, mark),
     query: mark < 0 ? "" : url.slice(mark + 1),
     headers: flattenHeaders(request.headers),
+    repeated: repeatedHeaders(request),
     remoteAddress: request.socket.remoteAddress ?? "",
     clientCertificate: certificateOfConnection(request),
     body: (maxBytes) => readBody(request, maxBytes),
@@ -36,13 +38,23 @@ export function flattenHeaders(headers: Readonly<Record<string, string | readonl
   return flat;
 }
 
+function repeatedHeaders({ headers, rawHeaders }: NodeRequest): HttpRequest["repeated"] {
+  if (rawHeaders.length === 2 * Object.keys(headers).length) return undefined;
+  const all = new Map<string, string[]>();
+  for (let at = 0; at < rawHeaders.length; at += 2) {
+    const name = (rawHeaders[at] as string).toLowerCase();
+    const values = all.get(name) ?? [];
+    values.push(rawHeaders[at + 1] as string);
+    all.set(name, values);
+  }
+  const repeated = Object.create(null) as Record<string, readonly string[]>;
+  for (const [name, values] of all) if (values.length > 1) repeated[name] = values;
+  return repeated;
+}
+
 type Certificate = HttpRequest["clientCertificate"];
 
-type Shown = { readonly certificate: Certificate; readonly endsMs: number };
-
-const uidAttribute = "1.3.6.1.4.1.57683.2";
-
-const known = new WeakMap<object, Shown>();
+const known = new WeakMap<object, Certificate>();
 
 function certificateOfConnection(request: NodeRequest): Certificate {
   const connection = "stream" in request ? (request.stream.session ?? request.socket) : request.socket;
@@ -54,34 +66,9 @@ function certificateOfConnection(request: NodeRequest): Certificate {
  * request, because TLS checks it only at the handshake.
  */
 export function peerCertificate(connection: object, socket: TLSSocket): Certificate {
-  let shown = known.get(connection);
-  if (shown === undefined) {
-    shown = certificateOf(socket);
-    known.set(connection, shown);
-  }
-  return shown.endsMs <= Date.now() ? undefined : shown.certificate;
-}
-
-function certificateOf(socket: TLSSocket): Shown {
-  const none: Shown = { certificate: undefined, endsMs: Infinity };
-  if (typeof socket.getPeerCertificate !== "function" || !socket.authorized) return none;
-  const certificate = socket.getPeerCertificate(false);
-  const subject = certificate?.subject as unknown as Record<string, string | string[]> | undefined;
-  const commonName = subject?.["CN"];
-  if (subject === undefined || commonName === undefined) return none;
-  const organizations = subject["O"] ?? [];
-  const uids = subject[uidAttribute];
-  const endsMs = Date.parse(certificate.valid_to);
-  return {
-    certificate: {
-      endsMs,
-      commonName: Array.isArray(commonName) ? (commonName.at(-1) ?? "") : commonName,
-      organizations: Array.isArray(organizations) ? organizations : [organizations],
-      fingerprint: certificate.fingerprint256.replaceAll(":", "").toLowerCase(),
-      ...(uids === undefined ? {} : { uids: [uids].flat() }),
-    },
-    endsMs,
-  };
+  if (!known.has(connection)) known.set(connection, clientCertificateOf(socket));
+  const certificate = known.get(connection);
+  return (certificate?.endsMs ?? Infinity) <= Date.now() ? undefined : certificate;
 }
 
 async function* piecesOf(request: NodeRequest): AsyncGenerator<Uint8Array> {

@@ -2,7 +2,7 @@
 // is silently dropped: handlers learn of it through `closed` and `onClose`.
 import type { ServerResponse } from "node:http";
 import type { Http2ServerResponse } from "node:http2";
-import { assert } from "@keelson/base";
+import { assert, emptyBytes } from "@keelson/base";
 import type { HttpHeaders, HttpResponse } from "@keelson/ports";
 
 /** The part of both response classes that is used here; their overloads do not unify. */
@@ -10,7 +10,6 @@ interface NodeResponse {
   readonly writableNeedDrain?: boolean;
   readonly headersSent: boolean;
   writeHead(status: number, headers: Record<string, string>): unknown;
-  flushHeaders(): void;
   write(chunk: Uint8Array): boolean;
   end(chunk?: Uint8Array): unknown;
   once(event: string, listener: () => void): unknown;
@@ -38,7 +37,8 @@ export function wrapResponse(
       if (closed) return;
       assert(!response.headersSent, "a response has one head", { status });
       response.writeHead(status, headersFor(headers, http1));
-      if (options?.flush === true) response.flushHeaders();
+      // `flushHeaders` would encode the values as UTF-8 once more.
+      if (options?.flush === true) response.write(emptyBytes);
     },
     write: (bytes) => closed || ended || response.write(bytes),
     drained: () =>

@@ -1,7 +1,7 @@
 // The CertificateAuthority port, with a CA certificate and key from files. The files are read for each certificate,
 // which is rare, so a rotated CA takes effect at once.
 import { createPrivateKey, createPublicKey, type KeyObject, verify, X509Certificate } from "node:crypto";
-import { AppError, messageOf } from "@keelson/base";
+import { AppError, attributeTypes, messageOf, pemBlocks, type Subject, subjectOfRequest } from "@keelson/base";
 import type { CertificateAuthority, CertificateOrder, CertificateRequest } from "@keelson/ports";
 import { CertificationRequest } from "@peculiar/asn1-csr";
 import { AsnConvert, OctetString } from "@peculiar/asn1-schema";
@@ -24,11 +24,13 @@ import {
   type Name,
   SubjectAlternativeName,
   SubjectKeyIdentifier,
+  type SubjectPublicKeyInfo,
   TBSCertificate,
   Validity,
   Version,
 } from "@peculiar/asn1-x509";
 import { extendedUsages, keyUsageBits } from "./certificate-usages.ts";
+import { nameToSign } from "./subject-name.ts";
 import { algorithmOf, serialNumber, signedCertificate } from "./signing.ts";
 
 /** Both return PEM. From a bundle, the certificate that matches the key is used. */
@@ -41,21 +43,30 @@ export function createCertificateAuthority(files: AuthorityFiles): CertificateAu
   };
 }
 
-const commonNameType = "2.5.4.3";
-const organizationType = "2.5.4.10";
 const extensionRequestType = "1.2.840.113549.1.9.14";
 
-function readRequest(pem: string): CertificationRequest {
-  const block = /-----BEGIN CERTIFICATE REQUEST-----([A-Za-z0-9+/=\s]+)-----END CERTIFICATE REQUEST-----/.exec(pem);
-  if (block === null) throw badRequest("PEM block type must be CERTIFICATE REQUEST");
+type VerifiedRequest = {
+  readonly subject: Subject;
+  readonly alternativeNames: readonly GeneralName[];
+  readonly publicKey: SubjectPublicKeyInfo;
+};
+
+/** Takes the first PEM block, as validation and admission do. */
+function readRequest(pem: string): VerifiedRequest {
+  const [block] = pemBlocks(pem);
+  if (block?.type !== "CERTIFICATE REQUEST") throw badRequest("PEM block type must be CERTIFICATE REQUEST");
+  const subject = subjectOfRequest(block.bytes);
+  if (subject === undefined) throw badRequest("it cannot be read: its subject is malformed");
   let request: CertificationRequest;
+  let alternativeNames: readonly GeneralName[];
   try {
-    request = AsnConvert.parse(Buffer.from(block[1] as string, "base64"), CertificationRequest);
+    request = AsnConvert.parse(block.bytes, CertificationRequest);
+    alternativeNames = alternativeNamesIn(request);
   } catch (error) {
     throw badRequest(`it cannot be read: ${messageOf(error)}`);
   }
   if (!hasValidSignature(request)) throw badRequest("it was not signed with its own key");
-  return request;
+  return { subject, alternativeNames, publicKey: request.certificationRequestInfo.subjectPKInfo };
 }
 
 function badRequest(why: string): AppError {
@@ -86,12 +97,14 @@ function hasValidSignature(request: CertificationRequest): boolean {
   }
 }
 
-function contentsOf(request: CertificationRequest): CertificateRequest {
-  const { subject } = request.certificationRequestInfo;
-  const names = alternativeNames(request);
+function contentsOf({ subject, alternativeNames: names }: VerifiedRequest): CertificateRequest {
+  const { commonName, organizations, attributes } = subject;
+  const others = attributes.filter(({ type }) => type !== attributeTypes.organization);
+  const isPlainSubject = others.length <= 1 && others.every(({ type }) => type === attributeTypes.commonName);
   return {
-    commonName: attributes(subject, commonNameType)[0] ?? "",
-    organizations: attributes(subject, organizationType),
+    commonName,
+    organizations,
+    hasOtherNames: !isPlainSubject || !names.every(isKubernetesName),
     dnsNames: names.flatMap(({ dNSName }) => dNSName ?? []),
     addresses: names.flatMap(({ iPAddress }) => iPAddress ?? []),
     emails: names.flatMap(({ rfc822Name }) => rfc822Name ?? []),
@@ -99,31 +112,24 @@ function contentsOf(request: CertificationRequest): CertificateRequest {
   };
 }
 
-function attributes(name: Name, type: string): readonly string[] {
-  return [...name]
-    .flatMap((relative) => [...relative].filter((one) => one.type === type))
-    .map(({ value }) => value.toString());
+function alternativeNamesIn(request: CertificationRequest): readonly GeneralName[] {
+  return [...(request.certificationRequestInfo.attributes ?? [])]
+    .filter(({ type }) => type === extensionRequestType)
+    .flatMap(({ values }) => values.flatMap((value) => [...AsnConvert.parse(value, Extensions)]))
+    .filter(({ extnID }) => extnID === id_ce_subjectAltName)
+    .flatMap(({ extnValue }) => [...AsnConvert.parse(extnValue, SubjectAlternativeName)]);
 }
 
-/** Only the SAN types that Kubernetes uses; others are dropped. */
-function alternativeNames(request: CertificationRequest): readonly GeneralName[] {
-  const asked = [...(request.certificationRequestInfo.attributes ?? [])].find(
-    ({ type }) => type === extensionRequestType,
-  );
-  const value = asked?.values[0];
-  if (value === undefined) return [];
-  const extension = [...AsnConvert.parse(value, Extensions)].find(({ extnID }) => extnID === id_ce_subjectAltName);
-  if (extension === undefined) return [];
-  return [...AsnConvert.parse(extension.extnValue, SubjectAlternativeName)].filter(
-    ({ dNSName, iPAddress, rfc822Name, uniformResourceIdentifier }) =>
-      (dNSName ?? iPAddress ?? rfc822Name ?? uniformResourceIdentifier) !== undefined,
-  );
+/** The kinds of alternative name that Kubernetes uses. Others are not signed. */
+function isKubernetesName({ dNSName, iPAddress, rfc822Name, uniformResourceIdentifier }: GeneralName): boolean {
+  return (dNSName ?? iPAddress ?? rfc822Name ?? uniformResourceIdentifier) !== undefined;
 }
 
 function issue(files: AuthorityFiles, order: CertificateOrder): string {
   const { issuer, key } = readCa(files);
   const request = readRequest(order.request);
-  const { subject, subjectPKInfo } = request.certificationRequestInfo;
+  const subject = nameToSign(request.subject);
+  const names = request.alternativeNames.filter(isKubernetesName);
   const parent = AsnConvert.parse(issuer.raw, Certificate).tbsCertificate;
   const notAfterMs = Math.min(order.notAfterMs, Date.parse(issuer.validTo));
   const body = new TBSCertificate({
@@ -133,8 +139,8 @@ function issue(files: AuthorityFiles, order: CertificateOrder): string {
     issuer: parent.subject,
     validity: new Validity({ notBefore: new Date(order.notBeforeMs), notAfter: new Date(notAfterMs) }),
     subject,
-    subjectPublicKeyInfo: subjectPKInfo,
-    extensions: new Extensions(extensionsOf(order, { parent, subject, names: alternativeNames(request) })),
+    subjectPublicKeyInfo: request.publicKey,
+    extensions: new Extensions(extensionsOf(order, { parent, subject, names })),
   });
   return signedCertificate(body, key);
 }

@@ -1,41 +1,31 @@
 // Creates a certificate signing request (PKCS #10) for a key.
 import { createPrivateKey, createPublicKey, sign } from "node:crypto";
 import { isIP } from "node:net";
+import { attributeTypes } from "@keelson/base";
 import type { OwnNames } from "@keelson/ports";
 import { Attributes, CertificationRequest, CertificationRequestInfo } from "@peculiar/asn1-csr";
 import { AsnConvert, OctetString } from "@peculiar/asn1-schema";
 import {
   Attribute,
-  AttributeTypeAndValue,
-  AttributeValue,
   Extension,
   Extensions,
   GeneralName,
   id_ce_subjectAltName,
-  Name,
-  RelativeDistinguishedName,
   SubjectAlternativeName,
   SubjectPublicKeyInfo,
 } from "@peculiar/asn1-x509";
 import { algorithmOf } from "./signing.ts";
+import { nameToSign } from "./subject-name.ts";
 
-const commonNameType = "2.5.4.3";
-const organizationType = "2.5.4.10";
 const extensionRequestType = "1.2.840.113549.1.9.14";
 
 /** PEM. */
 export function requestFor(names: OwnNames, key: string): string {
   const privateKey = createPrivateKey(key);
   const { identifier, digest } = algorithmOf(privateKey);
-  const part = (type: string, text: string): RelativeDistinguishedName =>
-    new RelativeDistinguishedName([
-      new AttributeTypeAndValue({ type, value: new AttributeValue({ utf8String: text }) }),
-    ]);
+  const attributes = names.organizations.map((value) => ({ type: attributeTypes.organization, value }));
   const info = new CertificationRequestInfo({
-    subject: new Name([
-      ...names.organizations.map((organization) => part(organizationType, organization)),
-      ...(names.commonName === "" ? [] : [part(commonNameType, names.commonName)]),
-    ]),
+    subject: nameToSign({ commonName: names.commonName, attributes }),
     subjectPKInfo: AsnConvert.parse(
       createPublicKey(privateKey).export({ type: "spki", format: "der" }),
       SubjectPublicKeyInfo,

@@ -1,6 +1,7 @@
 // The OwnCertificates port: ECDSA P-256 keys, certificate requests, and certificate parsing. The ASN.1 encoders are
 // loaded lazily.
 import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, X509Certificate } from "node:crypto";
+import { subjectOfCertificate } from "@keelson/base";
 import type { CertificateFacts, OwnCertificates } from "@keelson/ports";
 
 export { newPodKey } from "./pod-key.ts";
@@ -37,7 +38,7 @@ function factsOf(text: string): CertificateFacts | undefined {
   const named = (kind: string): readonly string[] =>
     names.filter((name) => name.startsWith(`${kind}:`)).map((name) => name.slice(kind.length + 1));
   return {
-    commonName: /^CN=(.*)$/m.exec(certificate.subject)?.[1] ?? "",
+    commonName: subjectOfCertificate(certificate.raw)?.commonName ?? "",
     dnsNames: named("DNS"),
     addresses: named("IP Address"),
     beginsMs: Date.parse(certificate.validFrom),

@@ -1,6 +1,7 @@
 // The server in the operator's kubeconfig. It passes bodies through as bytes, so JSON and protobuf work alike, and
 // leaves the faults to the Injector of the current run.
 import { type FailureStatus, failure, serviceUnavailable } from "@keelson/api";
+import { repeatedAmong } from "@keelson/relay";
 import { AppError, messageOf, utf8 } from "@keelson/base";
 import type { HttpHandler, HttpHeaders, HttpOrigin, HttpRequest, HttpResponse } from "@keelson/ports";
 import { parseQuery, parseRequestInfo, type RequestInfo } from "@keelson/rest";
@@ -70,12 +71,13 @@ export class FaultProxy {
       request.headers["authorization"] === `Bearer ${this.#options.token}` && !("impersonate-user" in request.headers);
     const user = isAdministrator ? { "impersonate-user": operatorUser, "impersonate-group": "system:masters" } : {};
     const headers = { ...forwardable(request.headers), ...user };
+    const repeated = repeatedAmong(headers, request);
     try {
       const body = await request.body(requestBytesMax);
       const forward = (changed?: URLSearchParams) => {
         const query = changed?.toString() ?? request.query;
         const target = query === "" ? path : `${path}?${query}`;
-        return this.#options.upstream.request({ method, target, headers, ...(body.length > 0 && { body }) });
+        return this.#options.upstream.request({ method, target, headers, repeated, ...(body.length > 0 && { body }) });
       };
       return await injector.answer({ info, query: new URLSearchParams(request.query), body, forward });
     } catch (error) {

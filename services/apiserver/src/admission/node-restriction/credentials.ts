@@ -6,13 +6,13 @@ import {
   type KubeObject,
   notFound,
   objectsAt,
+  requestIn,
   stringAt,
   stringsAt,
 } from "@keelson/api";
 import { resourceAttributes } from "@keelson/rest";
 import type { Lookup } from "../../storage/lookup.ts";
 import type { AdmissionRequest } from "../admission.ts";
-import { subjectValues } from "../certificate-approval.ts";
 import type { CheckContext, Verdict } from "./check.ts";
 import { nodeOf } from "./pods.ts";
 
@@ -71,10 +71,9 @@ export function checkCertificateRequest({ operation, object }: AdmissionRequest,
   const spec = childAt(object, "spec");
   if (operation !== "CREATE" || !kubeletSigners.has(stringAt(spec, "signerName"))) return undefined;
   const own = `system:node:${node}`;
-  const names = subjectValues(stringAt(spec, "request"), "commonName");
-  return names.length > 0 && names.every((name) => name === own)
-    ? undefined
-    : `can only create a node CSR with CN=${own}`;
+  const asked = requestIn(stringAt(spec, "request"));
+  if (typeof asked === "string") return `unable to parse csr: ${asked}`;
+  return asked.subject.commonName === own ? undefined : `can only create a node CSR with CN=${own}`;
 }
 
 export async function checkPodCertificateRequest(request: AdmissionRequest, context: CheckContext): Promise<Verdict> {

@@ -1,5 +1,5 @@
 // The strategy of CertificateSigningRequest.
-import { decodeBase64Loose, emptyBytes, text } from "@keelson/base";
+import { decodeBase64Loose, emptyBytes, pemBlocks, text } from "@keelson/base";
 import type { CertificateSigningRequest } from "../../gen/certificates-v1.ts";
 import { draftOf, jsonEqual } from "../../object/json.ts";
 import { withStatusOf } from "../../strategies/status-update.ts";
@@ -9,7 +9,6 @@ import { pathSegmentProblems } from "../../validation/names.ts";
 import type { Problems } from "../../validation/problems.ts";
 import { validateSignerName } from "../../validation/signers.ts";
 import { humanAge } from "../../values/duration.ts";
-import { pemBlocks } from "../../x509/pem.ts";
 import { type CertificateRequest, parseCertificate, parseCertificateRequest } from "../../x509/x509.ts";
 
 const shortestSeconds = 600;

@@ -1,11 +1,10 @@
 // The strategy of ClusterTrustBundle.
-import { encodeBase64 } from "@keelson/base";
+import { encodeBase64, type PemBlock, pemBlocks } from "@keelson/base";
 import type { ClusterTrustBundle } from "../../gen/certificates-v1.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { nameOf, none, printer } from "../../tables/printer.ts";
 import type { Problems } from "../../validation/problems.ts";
 import { trustBundleNameProblems, validateSignerName } from "../../validation/signers.ts";
-import { type PemBlock, pemBlocks } from "../../x509/pem.ts";
 import { parseCertificate } from "../../x509/x509.ts";
 
 const bundleBytesMax = 1024 * 1024;

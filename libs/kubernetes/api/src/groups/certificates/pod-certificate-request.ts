@@ -1,6 +1,6 @@
 // The strategy of PodCertificateRequest. The request's signature and the certificate's start time are checked in the API
 // server's admission, which has cryptography and a clock.
-import { decodeBase64Loose, emptyBytes, equalBytes } from "@keelson/base";
+import { decodeBase64Loose, emptyBytes, equalBytes, pemBlocks } from "@keelson/base";
 import type { PodCertificateRequest, PodCertificateRequestSpec } from "../../gen/certificates-v1.ts";
 import { jsonEqual } from "../../object/json.ts";
 import { clientMetadata } from "../../strategies/status-update.ts";
@@ -11,7 +11,6 @@ import { dnsSubdomainProblems } from "../../validation/names.ts";
 import type { Problems } from "../../validation/problems.ts";
 import { validateSignerName, validateUserAnnotations } from "../../validation/signers.ts";
 import { parseTime } from "../../values/time.ts";
-import { pemBlocks } from "../../x509/pem.ts";
 import { type Certificate, keyTypeOf, parseCertificate, parseCertificateRequest } from "../../x509/x509.ts";
 
 const [hourSeconds, daySeconds] = [3600, 86_400];

@@ -1,5 +1,5 @@
 // PEM blocks, read as Go's encoding/pem reads them: text around blocks and malformed blocks are skipped.
-import { decodeBase64, encodeBase64 } from "@keelson/base";
+import { decodeBase64, encodeBase64 } from "./base64.ts";
 
 export type PemBlock = { readonly type: string; readonly hasHeaders: boolean; readonly bytes: Uint8Array };
 

@@ -13,9 +13,17 @@ export const tags = {
   bitString: 3,
   octetString: 4,
   oid: 6,
+  utf8String: 0x0c,
+  numericString: 0x12,
+  printableString: 0x13,
+  teletexString: 0x14,
+  ia5String: 0x16,
   utcTime: 0x17,
   generalizedTime: 0x18,
+  bmpString: 0x1e,
   sequence: 0x30,
+  set: 0x31,
+  certificateVersion: 0xa0,
 } as const;
 
 /** The consecutive elements that fill the bytes exactly; none if they do not. */
@@ -45,12 +53,13 @@ export function sequenceIn(bytes: Uint8Array | undefined): DerElement[] {
   return rest.length === 0 ? membersOf(only) : [];
 }
 
-/** An object identifier in dotted form; empty for anything else. */
+/** An object identifier in dotted form; empty for anything else, and for an encoding that is cut off or not the shortest. */
 export function oidOf(element: DerElement | undefined): string {
-  if (element?.tag !== tags.oid) return "";
+  if (element?.tag !== tags.oid || (element.content.at(-1) ?? 0) >= 0x80) return "";
   const arcs: number[] = [];
   let value = 0;
   for (const byte of element.content) {
+    if (value === 0 && byte === 0x80) return "";
     value = value * 128 + (byte & 0x7f);
     if (byte >= 0x80) continue;
     const root = Math.min(2, Math.floor(value / 40));
