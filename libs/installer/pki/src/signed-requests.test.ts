@@ -4,7 +4,8 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { createCertificateAuthority, createOwnCertificates } from "@keelson/adapters";
 import type { CertificateAuthority, CertificateOrder } from "@keelson/ports";
 import { expect, test } from "vitest";
-import { createCa, type KeyPair } from "./x509.ts";
+import { namesOf } from "./subject.ts";
+import { createCa, issueCertificate, type KeyPair } from "./x509.ts";
 
 /** openssl req -new -subj "/O=system:nodes/CN=system:node:n1" -addext "subjectAltName=DNS:n1.example,IP:10.0.0.7,…" */
 const ecRequest = `-----BEGIN CERTIFICATE REQUEST-----
@@ -121,3 +122,13 @@ test("a key that is not the CA's signs nothing", async () => {
   const signer = signerWith({ certificate: one.certificate, key: other.key });
   expect(() => signer.issue(order(ecRequest, []))).toThrow("the key is not that of the certificate");
 });
+
+test.each(['Bob "alice" Smith', "DOMAIN\\bob", "#0c04726f6f74", "a, b+c", "josé"])(
+  "a certificate that the installer issues names %s exactly",
+  async (name) => {
+    const subject = { commonName: name, organizations: [name], usage: ["client"] } as const;
+    const { certificate } = await issueCertificate(await createCa("ca"), subject);
+    expect(new X509Certificate(certificate).toLegacyObject().subject).toMatchObject({ CN: name, O: name });
+    expect(namesOf(certificate)).toMatchObject({ commonName: name, organizations: [name] });
+  },
+);

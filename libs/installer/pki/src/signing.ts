@@ -62,9 +62,10 @@ export async function issueCertificate(ca: KeyPair, subject: LeafSubject, nowMs:
     ...(subject.dnsNames ?? []).map((value) => ({ type: "dns" as const, value })),
     ...(subject.addresses ?? []).map((value) => ({ type: "ip" as const, value })),
   ];
-  const groups = (subject.organizations ?? []).map((name) => ({ O: [name] }));
+  // Given a plain string, the library would strip quotes and backslashes from it, and so name another user.
+  const groups = (subject.organizations ?? []).map((name) => ({ O: [{ utf8String: name }] }));
   const certificate = await sign(ca, {
-    subject: new x509.Name([{ CN: [subject.commonName] }, ...groups]),
+    subject: new x509.Name([{ CN: [{ utf8String: subject.commonName }] }, ...groups]),
     validity: subject.validity ?? { fromMs: nowMs - backdateMs, toMs: nowMs + (subject.validMs ?? leafDays * dayMs) },
     publicKey: await x509.PublicKey.create(keys.publicKey as never),
     extensions: [
