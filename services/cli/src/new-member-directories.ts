@@ -23,7 +23,9 @@ export function claimNewDirectories({
   const existing = directories.filter((directory) => existsSync(directory));
   for (const directory of existing) requireEmpty(directory);
   const kept = new Set(
-    existing.flatMap((directory) => ["lost+found", gitIgnoreFile].map((name) => join(directory, name))).filter(existsSync),
+    existing
+      .flatMap((directory) => ["lost+found", gitIgnoreFile].map((name) => join(directory, name)))
+      .filter(existsSync),
   );
   const created: string[] = [];
   const discard = (): void => {

@@ -103,7 +103,8 @@ export async function restoreBackup(world: RestoreWorld, path: string, options: 
 /** A mount point counts as empty, and the WAL's may be inside the data directory. */
 async function requireEmpty(disk: Disk, directory: string, walDir: string): Promise<void> {
   const names = (await disk.exists(directory)) ? await disk.list(directory) : [];
-  if (names.some((name) => name !== "lost+found" && name !== "lock" && `${directory}/${name}` !== walDir))
+  const ignored = ["lost+found", "lock", ".gitignore"];
+  if (names.some((name) => !ignored.includes(name) && `${directory}/${name}` !== walDir))
     throw new AppError("backup.directory-in-use", `the directory ${directory} exists, and is not empty`);
 }
 
