@@ -80,6 +80,22 @@ it("node ports and Helm tests get a warning only while all nodes are simulated",
   expect(await warnings("real")).toEqual(["", ""]);
 });
 
+it("whoever creates a workload on simulated nodes is told that no program runs, unless it is scripted", async () => {
+  const job = (annotations = {}, query = ""): Promise<string> =>
+    warningOf(`/apis/batch/v1/namespaces/default/jobs${query}`, {
+      metadata: { generateName: "j-" },
+      spec: { template: { metadata: { annotations }, spec: { containers, restartPolicy: "Never" } } },
+    });
+  await addNode("hollow", "hollow://1");
+  expect(await job()).toContain("the Job can become Complete, but no program runs, because");
+  const pod = { metadata: { name: "p" }, spec: { containers } };
+  expect(await warningOf(`${core}/pods`, pod)).toContain("pods become Running, but no program runs");
+  expect(await job({ "hollow.keelson.dev/all": "exit=1" })).toBe("");
+  expect(await job({}, "?dryRun=All")).toBe("");
+  await addNode("real", "containerd://2");
+  expect(await job()).toBe("");
+});
+
 it("an Ingress of an unknown class is told the built-in one", async () => {
   const networking = "/apis/networking.k8s.io/v1";
   const defaultBackend = { service: { name: "web", port: { number: 80 } } };

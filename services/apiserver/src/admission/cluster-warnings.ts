@@ -1,12 +1,30 @@
 // Warnings about objects that are valid, but cannot do their job in this particular cluster.
 import { type KubeObject, stringAt } from "@keelson/api";
-import { isHelmTest, isSimulatedNode, realContainersHint } from "@keelson/api/internal";
+import { isHelmTest, isScripted, isSimulatedNode, realContainersHint } from "@keelson/api/internal";
 import type { Lookup } from "../storage/lookup.ts";
 
 export function clusterWarnings(lookup: Lookup, object: KubeObject, definition: string): readonly string[] {
   if (definition === "networking.v1.Ingress") return ingressClassWarnings(lookup, object);
   const limit = simulationLimit(object, definition);
   return limit === undefined ? [] : ifSimulated(lookup, limit);
+}
+
+const workloads: ReadonlySet<string> = new Set([
+  "core.v1.Pod",
+  "core.v1.ReplicationController",
+  "apps.v1.DaemonSet",
+  "apps.v1.Deployment",
+  "apps.v1.ReplicaSet",
+  "apps.v1.StatefulSet",
+  "batch.v1.CronJob",
+  "batch.v1.Job",
+]);
+
+/** For the user who creates a workload. One that scripts its containers knows, and a Helm test has its own warning. */
+export function workloadWarnings(lookup: Lookup, object: KubeObject, definition: string): readonly string[] {
+  if (!workloads.has(definition) || isScripted(object) || isHelmTest(object.metadata.annotations)) return [];
+  const outcome = definition.startsWith("batch.") ? "the Job can become Complete" : "pods become Running";
+  return ifSimulated(lookup, `${outcome}, but no program runs`);
 }
 
 /** What the object needs real containers for. */
@@ -22,8 +40,9 @@ function simulationLimit(object: KubeObject, definition: string): string | undef
 }
 
 function ifSimulated(lookup: Lookup, limit: string): readonly string[] {
-  const nodes = lookup.all("minions");
-  if (nodes.length === 0 || !nodes.every(isSimulatedNode)) return [];
+  // In a real cluster the first node settles it.
+  const first = lookup.first("minions");
+  if (first === undefined || !isSimulatedNode(first) || !lookup.all("minions").every(isSimulatedNode)) return [];
   return [`${limit}, because this cluster's containers are simulated; ${realContainersHint}`];
 }
 

@@ -132,8 +132,11 @@ export class HollowRuntime {
         ignoresTerm: false,
         endsByItself: config.annotations[runsToEndAnnotation] === "true",
         lastCode: 0,
-        // A user reads the output of these two, and could take silence for success.
-        unsimulated: config.stdin || isHelmTest(sandbox.config.annotations) ? "report" : undefined,
+        // A user reads the output of these, and could take silence for success.
+        unsimulated:
+          config.stdin || config.annotations[runsToEndAnnotation] === "true" || isHelmTest(sandbox.config.annotations)
+            ? "report"
+            : undefined,
         hasTerminal: config.tty,
       },
       state: criv1.ContainerState.CONTAINER_CREATED,

@@ -96,6 +96,15 @@ function partsOf(text: string): readonly { readonly part: string; readonly name:
 /** Where kinds keep a pod or its template. */
 const templatePaths = [["spec", "jobTemplate", "spec", "template"], ["spec", "template"], ["template"], []] as const;
 
+/** Whether a pod, or the template of a workload, has such an annotation. */
+export function isScripted(object: Fields): boolean {
+  return templatePaths.some((path) =>
+    Object.keys(objectAt(object, ...path, "metadata", "annotations")).some((key) =>
+      key.startsWith(behaviourAnnotation),
+    ),
+  );
+}
+
 /** A warning for each such annotation of a pod or workload, or word in it, that has no effect. */
 export function behaviourWarnings(object: Fields): readonly string[] {
   const podPath = templatePaths.find((path) => objectsAt(object, ...path, "spec", "containers").length > 0);
