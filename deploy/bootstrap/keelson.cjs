@@ -2,12 +2,8 @@
 // The `keelson` command on any Node from 18 on: hands over to services/cli under Node 24.
 "use strict";
 
-const toolchain = require("./toolchain.cjs");
+const { ensureDependencies } = require("./toolchain.cjs");
 const { handToMain } = require("./hand-to-main.cjs");
 
-const { ensureClusterPrograms, ensureDependencies, isCheckout } = toolchain;
-const args = process.argv.slice(2);
 ensureDependencies();
-// In a checkout that is what `npm start` is for; whoever installed the package has only this command.
-if (!isCheckout && args[0] === "up" && !args.some((word) => /^--?h(elp)?$/.test(word))) ensureClusterPrograms(args);
-handToMain("services/cli/src", args);
+handToMain("services/cli/src", process.argv.slice(2));

@@ -31,9 +31,10 @@ const buildPackage = () =>
 
 const commands = {
   start: (args) => {
-    ensureClusterPrograms(args);
     process.chdir(root);
-    handToMain("services/cli/src", ["up", ...args]);
+    // It does all set-up and asks nothing.
+    const settings = { KEELSON_RUNTIME: process.env.KEELSON_RUNTIME || "auto" };
+    handToMain("services/cli/src", ["up", "--install-packages", ...args], { settings });
   },
   test: (args) => {
     ensureTestPrograms((process.env.KEELSON_TESTS || "quick") !== "quick" || /^(true|1)$/i.test(process.env.CI ?? ""));

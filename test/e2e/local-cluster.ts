@@ -99,7 +99,10 @@ export async function startLocalCluster(
     const [program, ...words] = [...enter, command];
     return runCommand(program, [...words, ...args], env, input);
   };
-  const keelson = (...args: string[]): Promise<Ran> => run(process.execPath, [ownModulesFlag, cliMain, ...args]);
+  // With a runtime named, `up` asks no question.
+  const runtime = { KEELSON_RUNTIME: process.env["KEELSON_RUNTIME"] ?? "auto" };
+  const keelson = (...args: string[]): Promise<Ran> =>
+    run(process.execPath, [ownModulesFlag, cliMain, ...args], runtime);
   const status = async (): Promise<ClusterReport> => {
     const ran = await keelson("status", "--json", "--data-dir", dataDir);
     if (ran.code !== 0) throw new Error(ran.err);

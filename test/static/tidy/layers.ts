@@ -122,7 +122,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   },
   "libs/installer/backup": {
     layer: 4,
-    sameLayer: ["@keelson/adapters/http1-pool", "@keelson/adapters/zstd"],
+    sameLayer: ["@keelson/adapters/http1-pool", "@keelson/adapters/ignored-directory", "@keelson/adapters/zstd"],
     libraries: [/^node:/, "aws4fetch"],
   },
   "libs/installer/components": {

@@ -41,3 +41,23 @@ export function readExtraArgs(items: readonly string[]): SplitArgs {
   }
   return split;
 }
+
+/** Only the names of `removed` count. Throws AppError `cli.usage` for one that is not set. */
+export function changedExtraArgs(present: ExtraArgs, added: ExtraArgs, removed: ExtraArgs): ExtraArgs {
+  const result = new Map(Object.entries(present).map(([process, flags]) => [process, new Map(Object.entries(flags))]));
+  for (const [process, flags] of Object.entries(removed))
+    for (const flag of Object.keys(flags))
+      if (result.get(process)?.delete(flag) !== true)
+        throw new AppError("cli.usage", `${process}.${flag} is not set; ${describeFlags(present)}`);
+  for (const [process, flags] of Object.entries(added))
+    result.set(process, new Map([...(result.get(process) ?? []), ...Object.entries(flags)]));
+  const inUse = [...result].filter(([, flags]) => flags.size > 0);
+  return Object.fromEntries(inUse.map(([process, flags]) => [process, Object.fromEntries(flags)]));
+}
+
+function describeFlags(extraArgs: ExtraArgs): string {
+  const names = Object.entries(extraArgs).flatMap(([process, flags]) =>
+    Object.keys(flags).map((flag) => `${process}.${flag}`),
+  );
+  return names.length === 0 ? "no flag of that process is" : `these are: ${names.join(", ")}`;
+}

@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
 import { changedHistory } from "@keelson/components/history";
+import { changedExtraArgs } from "@keelson/components/internal";
 import { hasKubelets, kubeletsMax } from "./node-processes.ts";
 import { type ClusterOptions, historySettingsOf, type UpRequest } from "./options.ts";
 import { writeWhole } from "@keelson/adapters/whole-file";
@@ -26,22 +27,17 @@ const fixedFlags: Readonly<Record<string, Exclude<keyof ClusterOptions, "extraAr
 };
 
 /**
- * Reads the identity of a data directory, or creates one. Throws AppError `local.other-cluster` when a flag conflicts
- * with the stored options. `choose` selects the node runtime of a new cluster.
+ * Returns the identity that a data directory has after `request`, and stores nothing. Throws AppError
+ * `local.other-cluster` when a flag conflicts with the stored options. `choose` selects the node runtime of a new cluster.
  */
-export function loadOrCreateIdentity(
+export function plannedIdentity(
   file: string,
   request: UpRequest,
   choose: () => Pick<ClusterOptions, "runtime" | "network"> = () => ({ runtime: "hollow" }),
 ): ClusterIdentity {
   if (!existsSync(file)) {
-    const created: ClusterIdentity = {
-      format: 1,
-      token: newToken(),
-      options: { ...request.cluster, ...choose() },
-    };
-    saveIdentity(file, created);
-    return created;
+    const options = { ...request.cluster, ...choose(), ...mergedOptions({}, request) };
+    return { format: 1, token: newToken(), options };
   }
   const known = loadIdentity(file);
   if (known.options.storeOnly !== request.cluster.storeOnly) {
@@ -61,15 +57,22 @@ export function loadOrCreateIdentity(
   if (request.given.has("ip-families") && String(request.cluster.ipFamilies ?? "IPv4") !== families)
     throw otherCluster(file, `was created with --ip-families ${families}`);
   const history = changedHistory(historySettingsOf(known.options), historySettingsOf(request.cluster), request.given);
-  const options = { ...known.options, ...history };
+  const options = { ...known.options, ...history, ...mergedOptions(known.options, request) };
   for (const [flag, option] of Object.entries(mutableFlags)) {
     if (request.given.has(flag)) Object.assign(options, { [option]: request.cluster[option] });
   }
   if (options.cloudProvider !== undefined && !hasKubelets(options))
     throw otherCluster(file, `has a cloud provider, which allows at most ${kubeletsMax} nodes`);
-  const identity = { ...known, options };
-  saveIdentity(file, identity);
-  return identity;
+  if (options.runtime === "containerd" && !hasKubelets(options))
+    throw otherCluster(file, `has real containers, which allow at most ${kubeletsMax} nodes`);
+  return { ...known, options };
+}
+
+/** The options to which a request adds, and from which it removes. */
+function mergedOptions(stored: Partial<ClusterOptions>, request: UpRequest): Pick<ClusterOptions, "extraArgs"> {
+  const { cluster, removedExtraArgs = {} } = request;
+  const extraArgs = changedExtraArgs(stored.extraArgs ?? {}, cluster.extraArgs ?? {}, removedExtraArgs);
+  return { extraArgs: Object.keys(extraArgs).length === 0 ? undefined : extraArgs };
 }
 
 export function newToken(): string {
@@ -82,7 +85,6 @@ const mutableFlags: Readonly<Record<string, keyof ClusterOptions>> = {
   apiservers: "apiservers",
   schedulers: "schedulers",
   "scheduler-config": "schedulerConfig",
-  "extra-args": "extraArgs",
   "descheduler-interval": "deschedulerIntervalMs",
   "controller-managers": "controllerManagers",
   "registry-mirror": "registryMirror",

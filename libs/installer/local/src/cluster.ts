@@ -26,12 +26,16 @@ import {
   tellNatsServers,
   watchManifests,
 } from "@keelson/components";
+import { ensureKeyringFile } from "@keelson/components/encryption";
 import { certificatesOf, ensureCertificates } from "./certificates.ts";
+import { checkExtraArgs } from "./check-extra-args.ts";
 import { clearCluster } from "./clear-cluster.ts";
-import { type ClusterIdentity, loadOrCreateIdentity } from "./cluster-file.ts";
+import { type ClusterIdentity, plannedIdentity, saveIdentity } from "./cluster-file.ts";
 import { keepBackedUp } from "./continuous-backup.ts";
 import { offerDashboard } from "./dashboard.ts";
+import { prepareDataDirectory } from "./data-directory.ts";
 import { describeCluster } from "./describe.ts";
+import { keyringFileOf } from "./encryption.ts";
 import { ports, portsInUse } from "./layout.ts";
 import { writeCloudConfig } from "./local-cloud.ts";
 import { keepBridgeForwarded } from "./machines/bridge-forwarding.ts";
@@ -70,15 +74,18 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
   const layout = layoutOf(dataDir);
   const warnings: string[] = [];
   await checkSchedulerConfig(request.cluster.schedulerConfig);
-  const identity = loadOrCreateIdentity(layout.clusterFile, request, () => {
-    const { note, ...choice } = chooseRuntime(request);
-    if (note !== undefined) warnings.push(note);
+  const identity = plannedIdentity(layout.clusterFile, request, () => {
+    const { whySimulated, ...choice } = chooseRuntime(request);
+    if (whySimulated !== undefined) warnings.push(`nodes are simulated and run no programs; ${whySimulated}`);
     return choice;
   });
   warnings.push(...(await checkSchedulerConfig(identity.options.schedulerConfig)));
+  await checkExtraArgs(identity, layout, request.cluster.extraArgs);
   const left = await clearCluster(dataDir);
   if (left.length > 0) hooks.onStep(`stopped leftover processes of an earlier run: ${left.join(", ")}`);
   await requireFreePorts(identity);
+  warnings.push(...prepareDataDirectory(dataDir));
+  saveIdentity(layout.clusterFile, identity);
   for (const directory of [dirname(layout.processesFile), dirname(layout.controlSocket)]) {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     chmodSync(directory, 0o700);
@@ -233,6 +240,7 @@ async function prepare(
   await ensureCertificates(identity, layout, Date.now());
   if (fresh) hooks.onStep("generated the cluster's certificates");
   if (options.storeOnly) return { natsServer: undefined, warnings: [] };
+  if (!existsSync(layout.data("store-1"))) ensureKeyringFile(keyringFileOf(layout));
   const binary = options.natsServers === 0 ? undefined : findNatsServer();
   if (binary === undefined) {
     const warnings =

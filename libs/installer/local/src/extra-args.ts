@@ -27,6 +27,11 @@ export function extraArgsOf(items: readonly string[], problems: string[]): Extra
 export function withExtraArgs(specs: readonly ProcessSpec[], extra: ExtraArgs = {}): readonly ProcessSpec[] {
   return specs.map((spec) => ({
     ...spec,
-    args: [...spec.args, ...render(extra[namesByKind[spec.kind] ?? spec.kind] ?? {})],
+    args: [...spec.args, ...render(extra[componentNameOf(spec)] ?? {})],
   }));
+}
+
+/** As `--extra-args` names it. */
+export function componentNameOf({ kind }: ProcessSpec): string {
+  return namesByKind[kind] ?? kind;
 }

@@ -46,8 +46,9 @@ export const upFlags = {
   "extra-args": {
     kind: "list",
     default: [],
-    help: "extra flags for components, as PROCESS.FLAG=VALUE, such as kubelet.max-pods=250; replaces the stored ones",
+    help: "extra flags for components, as PROCESS.FLAG=VALUE, such as kubelet.max-pods=250; they are added to the stored ones",
   },
+  "remove-extra-args": { kind: "list", default: [], help: "stored extra flags to remove, as PROCESS.FLAG" },
   "descheduler-interval": {
     kind: "duration",
     default: 0,
@@ -69,10 +70,15 @@ export const upFlags = {
   },
   runtime: {
     kind: "string",
-    default: "auto",
+    default: undefined,
     env: "KEELSON_RUNTIME",
     oneOf: ["auto", "hollow", "containerd"],
-    help: "container runtime of the nodes",
+    help: "container runtime of the nodes; hollow simulates containers, and so does auto where containerd cannot run. Without the flag, up asks before it simulates",
+  },
+  "install-packages": {
+    kind: "bool",
+    default: false,
+    help: "as root, install missing programs with apt-get without asking",
   },
   "ip-families": {
     kind: "string",
@@ -91,7 +97,7 @@ export const upFlags = {
     oneOf: ["none", "local", "external"],
     help: "local: run a cloud controller manager for this cluster's nodes; external: you run one",
   },
-  disable: { ...disableFlag, help: `${disableFlag.help}; empty turns all on again` },
+  disable: { ...disableFlag, help: `replaces the ${disableFlag.help}; empty turns all on again` },
   ...historyFlags,
   "insecure-store": { kind: "bool", default: false, help: "serve the store without TLS (for etcdctl experiments)" },
   "otlp-endpoint": {
@@ -155,6 +161,10 @@ export type UpRequest = {
   readonly otlpEndpoint: string | undefined;
   /** Whether real containers are wanted; `auto`: where the machine can. */
   readonly runtime?: "auto" | NodeRuntime | undefined;
+  /** The stored flags to remove; their values do not count. */
+  readonly removedExtraArgs?: ExtraArgs | undefined;
+  /** The user has agreed to the installation of missing programs. */
+  readonly installsPackages?: boolean;
   /** Names of the flags that were given. For an existing data directory they must match the stored values. */
   readonly given: ReadonlySet<string>;
 };
@@ -192,6 +202,10 @@ export function parseUp(argv: readonly string[], env: Readonly<Record<string, st
     problems.push(`--cloud-provider needs nodes with kubelets, of which there can be at most ${kubeletsMax}`);
   problems.push(...disableProblems(values.disable), ...historyProblems(values));
   const extraArgs = extraArgsOf(values["extra-args"], problems);
+  if (parsed.given.has("extra-args") && values["extra-args"].length === 0)
+    problems.push("--extra-args is empty; to remove a stored flag, use --remove-extra-args");
+  const removed = values["remove-extra-args"].map((name) => `${name}=`);
+  const removedExtraArgs = extraArgsOf(removed, problems);
   if (problems.length > 0) return { ok: false, problems };
   return {
     ok: true,
@@ -220,7 +234,9 @@ export function parseUp(argv: readonly string[], env: Readonly<Record<string, st
       detach: values.detach,
       json: values.json,
       otlpEndpoint: values["otlp-endpoint"],
-      runtime: values.runtime as UpRequest["runtime"],
+      runtime: (values.runtime ?? "auto") as UpRequest["runtime"],
+      removedExtraArgs,
+      installsPackages: values["install-packages"],
       given: new Set([...parsed.given, ...implied]),
     },
   };

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { layoutOf } from "@keelson/supervisor";
 import { expect, onTestFinished, test } from "vitest";
-import { loadOrCreateIdentity } from "./cluster-file.ts";
+import { plannedIdentity, saveIdentity } from "./cluster-file.ts";
 import { realNodesOf } from "./machines/real-nodes.ts";
 import { parseUp } from "./options.ts";
 
@@ -13,7 +13,8 @@ test("a registry mirror is kept, replaced or wholly removed", () => {
   const up = (...flags: readonly string[]) => {
     const parsed = parseUp(flags, {});
     if (!parsed.ok) throw new Error(parsed.problems.join());
-    const identity = loadOrCreateIdentity(layout.clusterFile, parsed.request, () => ({ runtime: "containerd" }));
+    const identity = plannedIdentity(layout.clusterFile, parsed.request, () => ({ runtime: "containerd" }));
+    saveIdentity(layout.clusterFile, identity);
     return [identity.options.registryMirror, realNodesOf(identity, layout, [])?.isMirrorRemoved];
   };
   expect(up("--registry-mirror=http://127.0.0.1:5000")).toEqual(["http://127.0.0.1:5000", false]);

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { parseStoreUp } from "./options.ts";
-import { loadOrCreateIdentity } from "./cluster-file.ts";
+import { plannedIdentity, saveIdentity } from "./cluster-file.ts";
 import { restoreCluster } from "./restore.ts";
 
 let dataDir: string;
@@ -13,7 +13,8 @@ beforeEach(() => {
   dataDir = mkdtempSync(join(tmpdir(), "keelson-restore-"));
   const parsed = parseStoreUp(["--members=2"], {});
   if (!parsed.ok) throw new Error(parsed.problems.join());
-  loadOrCreateIdentity(join(dataDir, "cluster.json"), parsed.request);
+  const file = join(dataDir, "cluster.json");
+  saveIdentity(file, plannedIdentity(file, parsed.request));
   for (const name of ["store-1", "store-2"]) fill(join(dataDir, "data", name), "old");
 });
 

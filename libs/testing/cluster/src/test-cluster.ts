@@ -1,6 +1,7 @@
 // The handle of a test cluster, for the process that started it and for any other that has its kubeconfig.
-import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
 import { AppError, messageOf } from "@keelson/base";
 import { accessFile, type ClusterAccess, type ClusterOptions, type ResetResult, startTag } from "./contract.ts";
 import { callControl } from "./control-client.ts";
@@ -85,7 +86,7 @@ export class TestCluster {
     const path = resolve(file);
     const given = options.since === "" ? undefined : options.since;
     const since = given ?? (await callControl<ResetResult>(this.#access, "last-reset")).revision;
-    mkdirSync(dirname(path), { recursive: true });
+    makeIgnoredDirectory(dirname(path), { mode: 0o777 });
     await runKeelson(["export", `--kubeconfig=${this.kubeconfig}`, `--since=${since}`, `--output=${path}`]);
     return path;
   }

@@ -19,6 +19,7 @@ import {
   sourceEnding,
   startingPids,
 } from "@keelson/supervisor";
+import { prepareDataDirectory } from "@keelson/local/internal";
 import {
   parseStoreUp,
   parseUp,
@@ -32,6 +33,7 @@ import {
 import type { Command, CommandContext } from "../command.ts";
 import type { RunningCluster } from "@keelson/local/cluster";
 import { currentStates, isRunning } from "../is-running.ts";
+import { prepareHost } from "../prepare-host.ts";
 import { createProgress } from "../progress.ts";
 import { commandFor, clusterWelcome, journalWelcome, storeReport } from "../render.ts";
 
@@ -68,6 +70,8 @@ async function run(parsed: UpParse, words: readonly string[], context: CommandCo
     );
   }
   requireFreeSpace(dataDir, freeBytesMin);
+  // A detached supervisor has no terminal, and its parent has asked already.
+  if (context.env["KEELSON_SUPERVISED"] !== "1") await prepareHost(parsed.request, dataDir, context);
   return parsed.request.detach
     ? detached(parsed.request, dataDir, words, context)
     : foreground(parsed.request, dataDir, context);
@@ -137,6 +141,7 @@ async function detached(
 ): Promise<number> {
   const started = performance.now();
   const layout = layoutOf(dataDir);
+  prepareDataDirectory(dataDir);
   mkdirSync(dirname(layout.supervisorLog), { recursive: true, mode: 0o700 });
   const log = openSync(layout.supervisorLog, "a", 0o600);
   const logStart = fstatSync(log).size;

@@ -1,13 +1,5 @@
 // The directory of a recording: its store, what it says about itself, and the address of the process that has it open.
-import {
-  chmodSync,
-  existsSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { gitIgnoreFile, makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";

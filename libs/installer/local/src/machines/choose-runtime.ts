@@ -9,7 +9,7 @@ import { freeNetwork } from "./machine-network.ts";
 
 export type RuntimeChoice = Pick<ClusterOptions, "runtime" | "network"> & {
   /** Why the nodes are simulated although that was not requested, and how to fix it. */
-  readonly note?: string;
+  readonly whySimulated?: string;
 };
 
 /** Throws AppError `local.no-containers` when real containers were requested and are not possible. */
@@ -27,7 +27,7 @@ function choose({ runtime = "hollow", cluster }: UpRequest): RuntimeChoice {
   if (!hasKubelets(cluster)) {
     const problem = `at most ${kubeletsMax} nodes of one machine can run containers`;
     if (runtime === "containerd") throw new AppError("local.no-containers", problem);
-    return { runtime: "hollow", note: `nodes are simulated and run no programs; ${problem}` };
+    return { runtime: "hollow", whySimulated: problem };
   }
   const network = freeNetwork(rangesInUse(), cluster.ipFamilies);
   const problem =
@@ -35,5 +35,5 @@ function choose({ runtime = "hollow", cluster }: UpRequest): RuntimeChoice {
     (network === undefined ? "every address range available for nodes is already in use on this machine" : undefined);
   if (problem === undefined && network !== undefined) return { runtime: "containerd", network };
   if (runtime === "containerd") throw new AppError("local.no-containers", problem ?? "");
-  return { runtime: "hollow", note: `nodes are simulated and run no programs; ${problem}` };
+  return { runtime: "hollow", whySimulated: problem ?? "" };
 }

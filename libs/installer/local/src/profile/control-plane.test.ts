@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { layoutOf } from "@keelson/supervisor";
-import { loadOrCreateIdentity, saveIdentity } from "../cluster-file.ts";
+import { plannedIdentity, saveIdentity } from "../cluster-file.ts";
 import { parseStoreUp, parseUp, type UpParse } from "../options.ts";
 import { apiserver, storeMember } from "./control-plane.ts";
 
@@ -59,7 +59,7 @@ test("a cluster of an earlier release keeps its retention, and that of its Secre
     if (!parsed.ok) return parsed;
     const { historyBytes: _bytes, historySecretsMs: _secrets, ...earlier } = parsed.request.cluster;
     saveIdentity(file, { format: 1, token: "t", options: { ...earlier, historyMs: 2 * day } });
-    return { ok: true, request: { ...parsed.request, cluster: loadOrCreateIdentity(file, parsed.request).options } };
+    return { ok: true, request: { ...parsed.request, cluster: plannedIdentity(file, parsed.request).options } };
   };
   expect(argsOf(storeMember, restarted([]))).toEqual(storeArgs(2 * day, 2 * day, 2 * gibibyte, 2 * day));
   expect(argsOf(storeMember, restarted(["--history=30d"]))).toEqual(storeArgs(hour, 30 * day, 2 * gibibyte, 2 * day));

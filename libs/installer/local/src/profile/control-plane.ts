@@ -10,6 +10,7 @@ import {
 import { dataDirLayout, frontProxyCommonName, pkiFiles } from "@keelson/pki";
 import type { ProcessSpec } from "@keelson/supervisor";
 import { localDnsDomain, storeClientUrl, storeClientUrls, storePeerUrl } from "../cluster-addresses.ts";
+import { keyringFileOf } from "../encryption.ts";
 import { ports } from "../layout.ts";
 import { cloudConfigFile } from "../local-cloud.ts";
 import { perFamily } from "../machines/machine-network.ts";
@@ -71,6 +72,7 @@ export function apiserver(input: ProfileInput, index: number): ProcessSpec {
     kubeletTls: pki.tls("kubelet-client"),
     frontProxyTls: { ...pki.tls("front-proxy-client"), commonName: frontProxyCommonName },
     serviceAccountKeys: pki.serviceAccount,
+    keyringFile: keyringFileOf(input.layout),
     disabled: options.disabled,
     eventLog: eventLogAccess(input, "apiserver"),
     logStore: logStoreAccess(input),

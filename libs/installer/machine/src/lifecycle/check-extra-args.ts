@@ -1,10 +1,10 @@
 // Has each process check its new `--extra-args` before they are applied, so that a mistyped flag restarts nothing.
 import { AppError } from "@keelson/base";
-import { ownModulesFlag, type ProcessSpec } from "@keelson/supervisor";
+import { flagObjection } from "@keelson/components/internal";
+import type { ProcessSpec } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
 import { valueOfFlag } from "../flag-files/file-flags.ts";
 import { type FileContents, filesOfNewFlags, findFlagFiles, readFrom } from "../flag-files/find-files.ts";
-import { changeTimeoutMs, hostPrograms } from "../host/host-programs.ts";
 import { machineProcesses } from "../processes/table.ts";
 import type { ExtraArgs, MachineSettings } from "../settings/machine-settings.ts";
 
@@ -34,12 +34,10 @@ export async function checkExtraArgs(files: MachineFiles, change: ExtraArgsChang
     machineProcesses({ files, settings, natsServer: undefined, images: [] }, [settings.address]);
   const plain = specsOf({ ...wanted, extraArgs: {}, cluster: { ...wanted.cluster, extraArgs: {} } });
   // Other projects' programs have no such check. If they do not start, the command is rolled back.
-  for (const spec of specsOf(wanted).filter(
-    ({ name, args }) => changed.includes(name) && args.includes(ownModulesFlag),
-  )) {
-    const objection = await objectionOf(spec);
+  for (const spec of specsOf(wanted).filter(({ name }) => changed.includes(name))) {
+    const objection = await flagObjection(spec);
     // On a new machine it may also miss files that the command has yet to write.
-    if (objection === undefined || objection === (await objectionOf(plain.find(({ name }) => name === spec.name))))
+    if (objection === undefined || objection === (await flagObjection(plain.find(({ name }) => name === spec.name))))
       continue;
     throw new AppError("cli.usage", `--extra-args for ${spec.name}: ${objection}. Nothing was changed`);
   }
@@ -70,17 +68,4 @@ function withoutFlags(settings: MachineSettings, flags: readonly string[]): Mach
 
 function extraArgsOf({ cluster, extraArgs }: MachineSettings): ExtraArgs {
   return { ...cluster.extraArgs, ...extraArgs };
-}
-
-async function objectionOf(spec: ProcessSpec | undefined): Promise<string | undefined> {
-  if (spec === undefined) return undefined;
-  const { code, stderr } = await hostPrograms.run(spec.command, [...spec.args, "--check-flags"], {
-    timeoutMs: changeTimeoutMs,
-  });
-  return code === 0
-    ? undefined
-    : stderr
-        .trim()
-        .replace(/^keelson-[a-z-]+: /, "")
-        .replace(/\.( Run \S+ --help.*)?$/, "");
 }

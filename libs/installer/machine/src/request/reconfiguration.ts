@@ -1,11 +1,12 @@
 // `keelson reconfigure`: the settings that can change after `init`, and how its flags are applied to them.
 import { AppError } from "@keelson/base";
 import { readExtraArgs, type SplitArgs } from "@keelson/components";
+import { changedExtraArgs } from "@keelson/components/internal";
 import { disableFlag } from "@keelson/components/disable";
 import { changedHistory, historyFlagNames, historyFlags } from "@keelson/components/history";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import { checkNames } from "../problem.ts";
-import type { ClusterSettings, ExtraArgs, MachineSettings } from "../settings/machine-settings.ts";
+import type { ClusterSettings, MachineSettings } from "../settings/machine-settings.ts";
 import { checkClusterSettings, checkedHistory } from "./check-settings.ts";
 import { initFlags, rootFlag } from "./flags.ts";
 
@@ -115,8 +116,8 @@ export function withExtraArgs(
   const { cluster, extraArgs } = settings;
   return {
     ...settings,
-    extraArgs: withChanges(extraArgs ?? {}, added.machine, removed.machine),
-    cluster: { ...cluster, extraArgs: withChanges(cluster.extraArgs ?? {}, added.cluster, removed.cluster) },
+    extraArgs: changedExtraArgs(extraArgs ?? {}, added.machine, removed.machine),
+    cluster: { ...cluster, extraArgs: changedExtraArgs(cluster.extraArgs ?? {}, added.cluster, removed.cluster) },
   };
 }
 
@@ -136,23 +137,4 @@ function checkNameOf(given: string): string {
   const name = checkNames.find((known) => known.toLowerCase() === given.toLowerCase());
   if (name !== undefined) return name;
   throw new AppError("cli.usage", `--ignore-checks: there is no check ${given}; there are ${checkNames.join(", ")}`);
-}
-
-function describeFlags(extraArgs: ExtraArgs): string {
-  const names = Object.entries(extraArgs).flatMap(([process, flags]) =>
-    Object.keys(flags).map((flag) => `${process}.${flag}`),
-  );
-  return names.length === 0 ? "no flag of that process is" : `these are: ${names.join(", ")}`;
-}
-
-function withChanges(present: ExtraArgs, added: ExtraArgs, removed: ExtraArgs): ExtraArgs {
-  const result = new Map(Object.entries(present).map(([process, flags]) => [process, new Map(Object.entries(flags))]));
-  for (const [process, flags] of Object.entries(removed))
-    for (const flag of Object.keys(flags))
-      if (result.get(process)?.delete(flag) !== true)
-        throw new AppError("cli.usage", `${process}.${flag} is not set; ${describeFlags(present)}`);
-  for (const [process, flags] of Object.entries(added))
-    result.set(process, new Map([...(result.get(process) ?? []), ...Object.entries(flags)]));
-  const inUse = [...result].filter(([, flags]) => flags.size > 0);
-  return Object.fromEntries(inUse.map(([process, flags]) => [process, Object.fromEntries(flags)]));
 }
