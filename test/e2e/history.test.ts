@@ -109,7 +109,7 @@ describe.skipIf(!onPath("kubectl") || !onPath("etcdctl"))(
       );
       expect(await keelson("events", "--grep", "NONEXISTENT")).toMatch(/Warning .* shop +pod\/web-/);
 
-      expect(await keelson("undo", revision)).toMatch(/\+\s+image: web:1/);
+      expect(await keelson("undo", revision, "--dry-run")).toMatch(/\+\s+image: web:1/);
       const spec = () =>
         kubectl("get", "deploy/web", "-o=jsonpath={.spec.replicas} {.spec.template.spec.containers[0].image}");
       expect(await spec()).toBe("3 nonexistent:2");

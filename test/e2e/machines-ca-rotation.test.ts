@@ -60,10 +60,10 @@ describe("credentials of a cluster on several machines", () => {
     expect(await errorOf(first)).toBe("");
     expect((await kubectl(first, "get", "secrets")).err).toContain("Forbidden");
     expect((await keelson("kubeconfig", "list", "--root", m2.root)).out).toMatch(/^ada +view +\d{4}-/m);
-    expect((await keelson("kubeconfig", "create", "ada", "--root", m1.root)).err).toContain("is in use");
+    expect((await keelson("kubeconfig", "create", "ada", "--role=view", "--root", m1.root)).err).toContain("is in use");
     expect((await keelson("kubeconfig", "revoke", "ada", "--root", m2.root)).code).toBe(0);
     expect(await errorOf(first)).toMatch(/Unauthorized|logged in/);
-    expect(await errorOf(save("ada-2", await create("ada")))).toBe("");
+    expect(await errorOf(save("ada-2", await create("ada", "--role=view")))).toBe("");
     expect(await errorOf(first)).toMatch(/Unauthorized|logged in/);
     expect((await keelson("kubeconfig", "revoke", "nobody", "--root", m1.root)).code).toBe(1);
   });
@@ -97,7 +97,7 @@ describe("credentials of a cluster on several machines", () => {
     const oldCa = save("old-ca.crt", pki(m1, "ca.crt"));
     const oldAdmin = join(m1.root, "old-super-admin.conf");
     copyFileSync(machineFiles(m1.root).kubeconfig("super-admin"), oldAdmin);
-    const oldToken = save("old-token.conf", await create("before"));
+    const oldToken = save("old-token.conf", await create("before", "--role=cluster-admin"));
     const hadServingCertificate = readKubeletPair(machineFiles(worker.root), "kubelet-server") !== undefined;
     const backups = ["backup", "schedule", "--data-dir", m3.dataDir];
     expect(await keelson(...backups, "--every=24h", "--to", join(m3.root, "backups"))).toMatchObject({ code: 0 });
@@ -136,7 +136,7 @@ describe("credentials of a cluster on several machines", () => {
     // These two know only the old CA. They can still verify the server, which rejects them.
     expect(await errorOf(oldAdmin)).toMatch(/Unauthorized|logged in|Forbidden.*anonymous/);
     expect(await errorOf(oldToken)).toMatch(/Unauthorized|logged in/);
-    expect(await errorOf(save("after.conf", await create("after")))).toBe("");
+    expect(await errorOf(save("after.conf", await create("after", "--role=view")))).toBe("");
     expect(await kubectl(m3.kubeconfig, "get", "--raw", "/api/v1/nodes/m1/proxy/healthz")).toMatchObject({ code: 0 });
     expect((await kubectl(m3.kubeconfig, "get", "node", "w4")).out).toMatch(/^w4 +Ready /m);
   }, 480_000);

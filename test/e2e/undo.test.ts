@@ -126,15 +126,25 @@ describe.skipIf(!onPath("kubectl"))("undo (needs kubectl)", { timeout: 400_000 }
     const creation = String(
       JSON.parse(await succeeds(keelson("log", "deploy/front", "--json"))).changes.at(-1).revision,
     );
-    expect(await succeeds(keelson("undo", creation))).toMatch(
+    expect(await succeeds(keelson("undo", creation, "--dry-run"))).toMatch(
       /delete deployment\/front[^]*\nLasting outage: service\/front/,
     );
+
+    const unconfirmed = await keelson("undo", creation);
+    expect(unconfirmed.code, "without a terminal and without --yes").toBe(1);
+    expect(unconfirmed.err).toMatch(
+      /nothing was changed: .*"Apply this plan to .*https:\/\/127\.0\.0\.1:\d+.*pass --yes/,
+    );
+    const inJson = await keelson("undo", creation, "--json");
+    expect(inJson.code).toBe(1);
+    expect(JSON.parse(inJson.out)).toMatchObject({ isApplied: false, cluster: { context: "keelson" } });
+    await kubectl("get", "deployment/front");
 
     await kubectl("create", "role", "maps", "--verb=*", "--resource=configmaps");
     await kubectl("create", "rolebinding", "maps", "--role=maps", "--user=bob");
     await kubectl("create", "configmap", "bobs", "--as=bob");
     const revision = await lastRevision();
-    expect(await succeeds(keelson("undo", revision, "--as=bob"))).toContain("\nNot known: ");
+    expect(await succeeds(keelson("undo", revision, "--as=bob", "--dry-run"))).toContain("\nNot known: ");
     expect(await succeeds(keelson("undo", revision, "--as=bob", "--yes"))).toMatch(
       /Done\. .* keelson undo \d+ --as bob\n/,
     );
@@ -155,7 +165,7 @@ describe.skipIf(!onPath("kubectl"))("undo (needs kubectl)", { timeout: 400_000 }
     await kubectl("apply", "-f", withSelector("right"));
     await kubectl("replace", "--force", "-f", withSelector("wrong"));
     const revision = await lastRevision();
-    const preview = await succeeds(keelson("undo", revision));
+    const preview = await succeeds(keelson("undo", revision, "--dry-run"));
     expect(preview).toContain("replace deployment/api -n default: spec.selector cannot be changed");
     expect(preview).not.toMatch(/Rejected|could not be simulated/);
     expect(await succeeds(keelson("undo", revision, "--yes"))).toContain("Done.");
@@ -173,7 +183,7 @@ describe.skipIf(!onPath("kubectl"))("undo (needs kubectl)", { timeout: 400_000 }
     await kubectl("run", "reader", "--image=c:1", `--overrides=${JSON.stringify({ spec: { containers } })}`);
     await kubectl("wait", "--for=condition=Ready", "pod/reader", "--timeout=120s");
     const outputs: string[] = [];
-    for (const flags of [[], ["--json"], ["-o", "yaml"], ["--yes"]])
+    for (const flags of [["--dry-run"], ["--dry-run", "--json"], ["--dry-run", "-o", "yaml"], ["--yes"]])
       outputs.push(await succeeds(keelson("undo", revision, ...flags)));
     for (const value of [...values, ...values.map(btoa)]) expect(outputs.join("")).not.toContain(value);
     expect(outputs[0]).not.toContain("Nothing changes");

@@ -66,6 +66,23 @@ export function withWholeTimes(argv: readonly string[]): readonly string[] {
   return words;
 }
 
+/** Flags that choose a cluster or its history. */
+const targetFlagNames = ["data-dir", "root", "kubeconfig", "context", "endpoints", "recording"];
+
+/** Throws AppError `cli.usage` for `--data-dir=` and its like: an unset shell variable must not select a default. */
+export function rejectEmptyTarget(flags: FlagSpec, words: readonly string[]): void {
+  const own = words.includes("--") ? words.slice(0, words.indexOf("--")) : words;
+  const empty = targetFlagNames.find((name) => Object.hasOwn(flags, name) && own.includes(`--${name}=`));
+  if (empty !== undefined) throw new AppError("cli.usage", `--${empty} is empty`);
+}
+
+/** Throws AppError `cli.usage` if any flag was given an empty value, for a command in which that would select everything. */
+export function rejectEmptyFlags(parsed: { readonly values: object; readonly given: ReadonlySet<string> }): void {
+  const [empty] =
+    Object.entries(parsed.values).find(([name, value]) => parsed.given.has(name) && String(value) === "") ?? [];
+  if (empty !== undefined) throw new AppError("cli.usage", `--${empty} is empty`);
+}
+
 export type Formatted = {
   readonly argv: readonly string[];
   /** The command prints JSON, which is to be shown as YAML. */
@@ -93,6 +110,8 @@ export function withOutputFormat(flags: FlagSpec, argv: readonly string[]): Form
     const formats = ["json", "yaml", ...special].join(", ");
     throw new AppError("cli.usage", `-o must be ${formats} or wide, not ${JSON.stringify(format)}`);
   }
+  if (own.includes("--json") && format !== undefined && format !== "json" && format !== "yaml")
+    throw new AppError("cli.usage", `--json cannot be combined with -o ${format}`);
   const others = own.filter((word) => !isFormat(word)).map((word) => (word === "--json" ? jsonFlag : word));
   const json = format === "json" || format === "yaml" ? [jsonFlag] : [];
   const chosen = special.filter((name) => name === format).map((name) => `--output=${name}`);

@@ -2,6 +2,7 @@
 import type { ApiTransport } from "@keelson/control";
 import type { UndoPlan } from "@keelson/history";
 import type { FlagSpec } from "@keelson/process";
+import type { ClusterName } from "./history/cluster-name.ts";
 
 /** The means by which `why` reads a cluster. */
 export type ClusterApi = Pick<ApiTransport, "request">;
@@ -21,6 +22,8 @@ export type CommandContext = {
   readonly guardLogs?: (api: ClusterApi) => ClusterApi;
   /** If this is set, `undo` hands it the plan before it prints or applies it. It throws to stop the undo. */
   readonly reviewUndo?: (plan: UndoPlan) => void;
+  /** If this is set, a command hands it the name of its cluster instead of printing it. It throws to stop the command. */
+  readonly reviewCluster?: (cluster: ClusterName) => void;
 };
 
 export type Command = {

@@ -1,6 +1,6 @@
 // Proves that a kubeconfig in the current directory, such as one in a pull request, runs no program and reads no file.
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { renderKubeconfig } from "@keelson/pki";
@@ -9,7 +9,7 @@ import { afterAll, expect, test } from "vitest";
 const folder = mkdtempSync(join(tmpdir(), "keelson-found-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 const ran = join(folder, "ran");
-for (const name of [".keelson", ".kube"]) mkdirSync(join(folder, name));
+mkdirSync(join(folder, ".keelson"));
 
 function kubeconfig(context: string, cluster: string, user: string): string {
   return `current-context: ${context}
@@ -20,7 +20,6 @@ users: [{name: u, user: ${user}}]`;
 
 const local = '{server: "https://127.0.0.1:1"}';
 const plugin = `{exec: {command: touch, args: ["${ran}"]}}`;
-writeFileSync(join(folder, ".kube/config"), kubeconfig("prod", '{server: "https://127.0.0.1:2"}', "{token: t}"));
 
 /** For each file and choice, the server that a command in that directory would use, or its error. */
 function serversFor(cases: readonly (readonly [found: string, choice: object])[]): readonly string[] {
@@ -36,7 +35,7 @@ function serversFor(cases: readonly (readonly [found: string, choice: object])[]
   return String(stdout).trimEnd().split("\n");
 }
 
-test("a found kubeconfig is used only if it is a local cluster's, and never for another context", () => {
+test("a found kubeconfig is used only if it is a local cluster's", () => {
   const own = renderKubeconfig({ user: "admin", servers: ["https://127.0.0.1:1"], ca: "CA", token: "t" });
   expect(
     serversFor([
@@ -47,7 +46,6 @@ test("a found kubeconfig is used only if it is a local cluster's, and never for 
       [kubeconfig("keelson", '{server: "https://elsewhere.invalid"}', "{token: t}"), {}],
       [kubeconfig("keelson", '{server: "https://127.0.0.1:1", proxy-url: "http://p.invalid"}', "{token: t}"), {}],
       [kubeconfig("prod", local, plugin), { context: "prod" }],
-      [kubeconfig("prod", local, "{token: t}"), { context: "prod" }],
     ]),
   ).toEqual([
     "https://127.0.0.1:1",
@@ -56,8 +54,7 @@ test("a found kubeconfig is used only if it is a local cluster's, and never for 
     'the setting "tokenFile"',
     "a server on another machine",
     'the setting "proxy-url"',
-    "https://127.0.0.1:2",
-    "https://127.0.0.1:2",
+    'the setting "exec"',
   ]);
   expect(existsSync(ran)).toBe(false);
   serversFor([[kubeconfig("keelson", local, plugin), { dataDir: ".keelson" }]]);

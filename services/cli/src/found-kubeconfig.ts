@@ -9,9 +9,6 @@ import { AppError } from "@keelson/base";
 import { parseYaml } from "@keelson/process/yaml";
 import { layoutOf, usualDataDir } from "@keelson/supervisor";
 
-/** The only context that `keelson up` writes. */
-export const localContext = "keelson";
-
 /** The keys that `keelson up` writes, and those that `kubectl config set-context` adds. */
 const harmlessKeys: ReadonlySet<string> = new Set([
   ...["apiVersion", "kind", "preferences", "current-context", "name"],

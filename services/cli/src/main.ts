@@ -4,8 +4,9 @@ import { productVersion, stderrIsJournal } from "@keelson/adapters/node";
 import { namingSources } from "@keelson/adapters/telemetry";
 import { AppError, messageOf } from "@keelson/base";
 import { usualDataDir } from "@keelson/supervisor";
-import { isHelpFlag, splitLeadingFlags, withOutputFormat } from "./arguments.ts";
-import type { CommandContext } from "./command.ts";
+import { isHelpFlag, rejectEmptyTarget, splitLeadingFlags, withOutputFormat } from "./arguments.ts";
+import type { Command, CommandContext } from "./command.ts";
+import { defaultTargetLine, readDefaults } from "./default-target.ts";
 import { guardOutput } from "./exit.ts";
 import { findCommand, longestMatch, requirePlatform } from "./find-command.ts";
 import { printable } from "./history/output.ts";
@@ -31,6 +32,8 @@ async function main(words: readonly string[]): Promise<number> {
   const { leading, rest: argv } = splitLeadingFlags(words);
   if (existsSync(releaseSelection)) (await import("@keelson/machine/hand-over")).handOverCommand(words, argv);
   if (/^--?version$|^version$/.test(argv[0] ?? "")) {
+    const stray = words.find((word) => word !== argv[0] && !isHelpFlag(word));
+    if (stray !== undefined) throw new AppError("cli.usage", `version takes no arguments: ${printable(stray)}`);
     context.out(`keelson ${productVersion}\n`);
     return 0;
   }
@@ -45,7 +48,7 @@ async function main(words: readonly string[]): Promise<number> {
     }
   }
   const command = await findCommand(argv);
-  if (command === undefined) return explain(argv);
+  if (command === undefined) return explain(argv.length === 0 ? words : argv);
   const rest = [...leading, ...argv.slice(command.name.split(" ").length)];
   const isTool = command.isTool?.(rest) === true;
   const own = rest.includes("--") ? rest.slice(0, rest.indexOf("--")) : rest;
@@ -54,12 +57,22 @@ async function main(words: readonly string[]): Promise<number> {
     return 0;
   }
   requirePlatform(command);
-  if (isTool) return command.run(rest, context);
+  if (isTool) {
+    nameTarget(command, rest);
+    return command.run(rest, context);
+  }
   const formatted = withOutputFormat(command.flags, rest);
+  rejectEmptyTarget(command.flags, formatted.argv);
+  nameTarget(command, formatted.argv);
   const out = formatted.isYaml ? (await import("./yaml-output.ts")).asYaml(context.out) : context.out;
   const run = command.run(formatted.argv, { ...context, out });
   // A command that can follow only reads, and would never end by itself.
   return Object.hasOwn(command.flags, "follow") ? Promise.race([run, broken.then(() => 0)]) : run;
+}
+
+function nameTarget(command: Command, argv: readonly string[]): void {
+  const line = defaultTargetLine(command, argv, readDefaults());
+  if (line !== undefined && !journal) context.err(`${printable(line)}\n`);
 }
 
 /** Handles no arguments, `help`, a command group (`store`, `store snapshot`) and unknown commands. */

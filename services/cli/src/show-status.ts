@@ -3,6 +3,10 @@ import { AppError } from "@keelson/base";
 import type { Retention } from "@keelson/history";
 import { machineAt, type Problem, readClusterStatus, readOwnStatus } from "@keelson/machine";
 import type { CommandContext } from "./command.ts";
+import { dataDirLine, readDefaults } from "./default-target.ts";
+import { clusterLine } from "./history/cluster-name.ts";
+import { nameInKubeconfigs } from "./history/kubeconfig.ts";
+import { printable } from "./history/output.ts";
 import { readRetention, retentionLines } from "./history/retention.ts";
 import { machinesJson, machinesTable, problemLines } from "./render-machines.ts";
 import { statusTable } from "./render.ts";
@@ -15,12 +19,21 @@ type View = { readonly dataDir: string; readonly isJson: boolean; readonly conte
 /** Without `kubeconfigs`, the processes of the data directory. */
 export async function showStatus(kubeconfigs: readonly string[], view: View): Promise<void> {
   const awaited = kubeconfigs.length > 0 ? "the API server" : "the supervisor and the checks of this host";
+  const target = targetLine(kubeconfigs, view.dataDir);
+  if (target !== undefined) view.context.err(`${printable(target)}\n`);
   const slow = setTimeout(() => view.context.err(`waiting for ${awaited}\n`), slowMs);
   try {
     await (kubeconfigs.length > 0 ? showMachines(kubeconfigs, view) : showProcesses(view));
   } finally {
     clearTimeout(slow);
   }
+}
+
+/** Undefined for a data directory that the command line has named. */
+function targetLine(kubeconfigs: readonly string[], dataDir: string): string | undefined {
+  if (kubeconfigs.length > 0) return clusterLine(nameInKubeconfigs(kubeconfigs, undefined));
+  const defaults = readDefaults();
+  return dataDir === defaults.dataDir ? dataDirLine(defaults) : undefined;
 }
 
 async function showProcesses(view: View): Promise<void> {

@@ -14,8 +14,8 @@ export const ownModulesFlag = `--import=${process.platform === "win32" ? pathToF
 
 const checkoutDataDir = ".keelson";
 /** Exists on a machine after `keelson init` or `keelson join`. */
-const machineSettings = "/etc/keelson/machine.json";
-const machineDataDir = "/var/lib/keelson";
+export const machineSettings = "/etc/keelson/machine.json";
+export const machineDataDir = "/var/lib/keelson";
 
 /**
  * The default data directory. An installed command may be run from anywhere, so it uses the one in the current

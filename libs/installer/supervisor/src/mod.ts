@@ -4,7 +4,14 @@ export { ensureBundles } from "./bundles/make.ts";
 export { askControl, type NodeControl, serveControl } from "./control.ts";
 export { type Layout, layoutOf } from "./data-layout.ts";
 export { Deadline } from "./deadline.ts";
-export { compileCache, ownModulesFlag, userCacheFolder, usualDataDir } from "./installation.ts";
+export {
+  compileCache,
+  machineDataDir,
+  machineSettings,
+  ownModulesFlag,
+  userCacheFolder,
+  usualDataDir,
+} from "./installation.ts";
 export { isAlive, ownerVariable, stopLeftovers } from "./leftovers.ts";
 export { logPlace } from "./logs/process-output.ts";
 export { mainOf, sourceEnding } from "./own-modules/bundles.ts";

@@ -28,11 +28,11 @@ export { createEventRecorder } from "./client/event-recorder.ts";
 export type { ClientConfig, ReadFile } from "./client/kubeconfig.ts";
 export {
   currentContextOf,
-  definesContext,
   loadKubeconfig,
   loadUserKubeconfig,
   parseKubeconfig,
   reloadUserKubeconfig,
+  serverOfContext,
 } from "./client/kubeconfig.ts";
 export type { KubeconfigWorld } from "./client/live-kubeconfig.ts";
 export { followKubeconfig, LiveKubeconfig } from "./client/live-kubeconfig.ts";

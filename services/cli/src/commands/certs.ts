@@ -29,6 +29,7 @@ those that are EXTERNALLY MANAGED.\n\n${flagsHelp(checkFlags)}`,
   run: async (argv, context) => {
     const parsed = parseFlags(checkFlags, { argv });
     if (!parsed.ok) throw new AppError("cli.usage", parsed.problems.join("; "));
+    if (parsed.positional.length > 0) throw new AppError("cli.usage", `unexpected argument: ${parsed.positional[0]}`);
     const { certificates, authorities } = expirationsOf(certificatesAt(parsed.values));
     const nowMs = Date.now();
     if (parsed.values.output === "json") {
@@ -132,7 +133,8 @@ export const certificateKeyCommand: Command = {
   summary: "generate a certificate key for joining control-plane machines",
   help: `keelson certs certificate-key: print a new key for keelson init --certificate-key and keelson token create --certificate-key.`,
   flags: {},
-  run: async (_argv, context) => {
+  run: async (argv, context) => {
+    if (argv.length > 0) throw new AppError("cli.usage", `unexpected argument: ${argv[0]}`);
     context.out(`${newCertificateKey()}\n`);
     return 0;
   },

@@ -5,10 +5,12 @@ import { readTextFile } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
 import type { Dashboard, DashboardOptions } from "@keelson/dashboard";
 import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
-import type { Command, CommandContext } from "../command.ts";
-import { clusterFlags, connect, recordingFlags } from "../history/history-command.ts";
-import { loadKubeconfig } from "../history/kubeconfig.ts";
-import { printable } from "../history/output.ts";
+import { rejectEmptyFlags } from "../arguments.ts";
+import type { Command } from "../command.ts";
+import { recordedClusterName } from "../history/cluster-name.ts";
+import { clusterFlags, connect, recordingFlags, type Streams } from "../history/history-command.ts";
+import { clusterLoader, clusterNameOf } from "../history/kubeconfig.ts";
+import { Output, printable } from "../history/output.ts";
 
 const text = (help: string) => ({ kind: "string", default: undefined, help }) as const;
 
@@ -59,17 +61,25 @@ ${flagsHelp(flags)}`,
     const parsed = parseFlags(flags, { argv });
     if (!parsed.ok || parsed.positional.length > 0)
       throw usage(parsed.ok ? "keelson dashboard takes no arguments" : parsed.problems.join("; "));
+    rejectEmptyFlags(parsed);
     const { values } = parsed;
     const { newKey, serveDashboard } = await import("@keelson/dashboard");
     const publicUrl = values["public-url"];
     if (values.recording === undefined) rejectGiven(values, ["recording-ca-file"], "needs --recording");
     else rejectGiven(values, ["file"], "cannot be combined with --recording");
+    const output = new Output(context, { json: values.json, color: "never" });
     const options =
-      publicUrl === undefined ? await personalOptions(values, context, newKey) : await sharedOptions(values, publicUrl);
+      publicUrl === undefined
+        ? await personalOptions(values, { context, output }, newKey)
+        : await sharedOptions(values, publicUrl);
     const dashboard = await serveDashboard(options);
     const { access } = options;
     const url = access.mode === "personal" ? `${dashboard.url}/#key=${access.key}` : dashboard.url;
-    context.out(values.json ? `${JSON.stringify({ url })}\n` : `The dashboard is at ${url}\nCtrl-C stops it.\n`);
+    if (values.json) output.json({ url });
+    else {
+      output.nameCluster("err");
+      context.out(`The dashboard is at ${url}\nCtrl-C stops it.\n`);
+    }
     // A local cluster's supervisor starts this command with a channel.
     process.send?.(dashboard.url);
     if (access.mode === "personal" && values.open && !values.json && context.interactive) openBrowser(dashboard);
@@ -79,44 +89,43 @@ ${flagsHelp(flags)}`,
   },
 };
 
-async function personalOptions(
-  values: Values,
-  context: CommandContext,
-  newKey: () => string,
-): Promise<DashboardOptions> {
+async function personalOptions(values: Values, streams: Streams, newKey: () => string): Promise<DashboardOptions> {
   rejectGiven(values, Object.keys(sharedFlags), "needs --public-url");
   const key = readOptional(values["key-file"])?.trim() ?? newKey();
   if (!/^[\w-]{16,}$/.test(key)) throw usage("--key-file must hold at least 16 letters, digits, dashes or underscores");
   const source =
     values.recording !== undefined
-      ? await recordingSource(values, values.recording, context)
+      ? await recordingSource(values, values.recording, streams)
       : values.file === undefined
-        ? liveSource(values, context)
-        : await fileSource(values, context);
+        ? liveSource(values, streams)
+        : await fileSource(values, streams);
   return { access: { mode: "personal", key, ...source }, host: "127.0.0.1", port: values.port };
 }
 
-function liveSource(values: Values, { env }: CommandContext) {
+function liveSource(values: Values, { context: { env }, output }: Streams) {
   const choice = { dataDir: values["data-dir"], kubeconfig: values.kubeconfig, context: values.context };
-  loadKubeconfig(choice, env); // a fault in it is reported before the dashboard starts
-  return { loadKubeconfig: () => loadKubeconfig(choice, env) };
+  output.setCluster(clusterNameOf(choice, env));
+  const loadKubeconfig = clusterLoader(choice, env);
+  loadKubeconfig(); // a fault in it is reported before the dashboard starts
+  return { loadKubeconfig };
 }
 
 /** The file's API server lasts as long as this process. */
-async function fileSource(values: Values, context: CommandContext) {
-  const connection = await connect(values, "dashboard", context);
+async function fileSource(values: Values, streams: Streams) {
+  const connection = await connect(values, "dashboard", streams);
   const { atMs, oldest } = await connection.get<{ atMs?: number; oldest: { atMs: number } }>("revisions/now");
   return { loadKubeconfig: () => connection.api.config, endMs: atMs || oldest.atMs || Date.now() };
 }
 
 /** The recording stays open as long as this process. Without its cluster, it also stands for the present. */
-async function recordingSource(values: Values, location: string, context: CommandContext) {
+async function recordingSource(values: Values, location: string, { context, output }: Streams) {
   const { reachRecording } = await import("../recording/connect.ts");
   const choice = { dataDir: values["data-dir"], kubeconfig: values.kubeconfig, context: values.context };
-  const { load, findCluster } = await reachRecording(
+  const { load, status, findCluster } = await reachRecording(
     { ...choice, location, caFile: values["recording-ca-file"] },
     context,
   );
+  output.setCluster(recordedClusterName(status, location));
   try {
     return { loadKubeconfig: await findCluster(), loadRecording: load };
   } catch (error) {

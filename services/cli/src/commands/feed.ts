@@ -39,10 +39,11 @@ ${flagsHelp(flags)}`,
       if (head?.type === "bookmark" && !isLast) continue;
       // The escapes of `printable` are also JSON's.
       context.out(`${printable(line)}\n`);
-      if (isLast) break;
+      if (isLast) return 0;
       if (process.stdout.writableNeedDrain) await once(process.stdout, "drain");
     }
-    return 0;
+    // A signal has ended it. Without --follow, the output is then incomplete.
+    return parsed.values.follow ? 0 : 130;
   },
 };
 
@@ -62,5 +63,10 @@ async function openLines(world: FeedWorld, parsed: Parsed<typeof flags>): Promis
     return streamLines(openStream(world, values, "feed"), { scope, onRetry, onWarning });
   }
   rejectFlags(given, Object.keys(streamFlags), "needs --nats-servers");
-  return followLines(await openSource(world, parsed, onWarning), { cursor: values.cursor ?? "", scope, onRetry });
+  const onOpened = (line: string): void => context.err(`${printable(line)}\n`);
+  return followLines(await openSource(world, parsed, { onWarning, onOpened }), {
+    cursor: values.cursor ?? "",
+    scope,
+    onRetry,
+  });
 }

@@ -18,17 +18,23 @@ import { table } from "../render.ts";
 const createFlags = {
   ...rootFlag,
   ttl: { kind: "duration", default: 30 * 86_400_000, help: "how long the credential is valid" },
-  role: { kind: "string", default: "cluster-admin", help: "ClusterRole to bind, such as view, edit or admin" },
+  role: {
+    kind: "string",
+    default: undefined,
+    help: "ClusterRole to bind in all namespaces, such as view or edit; required",
+  },
 } as const satisfies FlagSpec;
 
 const createCommand: Command = {
   name: "kubeconfig create",
   summary: "print a kubeconfig that can be revoked",
-  help: `keelson kubeconfig create NAME > FILE: print a kubeconfig for use outside the cluster. Its server is the control-plane
+  help: `keelson kubeconfig create NAME --role ROLE > FILE: print a kubeconfig for use outside the cluster. Its server is the control-plane
 endpoint, or else the floating IP, or else this machine.\n\n${flagsHelp(createFlags)}`,
   flags: createFlags,
   run: async (argv, { out, err }) => {
     const { values, name } = withOneName(createFlags, argv);
+    if (values.role === undefined)
+      throw new AppError("cli.usage", "--role is required: view, edit, admin, cluster-admin or another ClusterRole");
     const files = machineFiles(values.root);
     const request = { name, role: values.role, ttlMs: values.ttl };
     const { text, credential } = await withAdmin(files, (client) => createKubeconfig(client, files, request));

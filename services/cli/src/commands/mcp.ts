@@ -3,7 +3,7 @@ import { AppError } from "@keelson/base";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import type { Command } from "../command.ts";
 import { clusterFlags, recordingFlags } from "../history/history-command.ts";
-import { contextOf } from "../history/kubeconfig.ts";
+import { clusterNameOf } from "../history/kubeconfig.ts";
 import { printable } from "../history/output.ts";
 import type { Settings } from "../mcp/session.ts";
 
@@ -47,10 +47,11 @@ ${flagsHelp(flags)}`,
     if (recording !== undefined && as !== undefined)
       throw new AppError("cli.usage", "--recording cannot be combined with --as");
     // Otherwise `kubectl config use-context` in another terminal would move the agent to another cluster.
-    const context = contextOf({ dataDir, kubeconfig, context: parsed.values.context }, env);
+    const clusterName = clusterNameOf({ dataDir, kubeconfig, context: parsed.values.context }, env);
     const settings: Settings = {
       env,
-      cluster: { "data-dir": dataDir, kubeconfig, context, as },
+      cluster: { "data-dir": dataDir, kubeconfig, context: clusterName.context, as },
+      clusterName,
       recording: { recording, "recording-ca-file": caFile },
       logs: parsed.values.logs as Settings["logs"],
       allowsUndo: parsed.values["allow-undo"],

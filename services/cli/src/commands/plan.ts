@@ -57,6 +57,7 @@ function commandFor(readChange: ReadChange): Command {
     description,
     flags: planFlags,
     args: [0, Infinity],
+    isReport: true,
     run: async (run) => {
       const { values, connection, output, context } = run;
       const send: Send = (request) => connection.api.request(request);
@@ -80,12 +81,15 @@ function commandFor(readChange: ReadChange): Command {
       if (output.isJson || values.output === "json") output.json(report);
       else if (values.output === "markdown")
         context.out(
-          (await import("../plan/markdown.ts")).markdownOf(
-            report,
-            values["accept-from"] === undefined ? undefined : gate,
-          ),
+          (await import("../plan/markdown.ts")).markdownOf(report, {
+            gate: values["accept-from"] === undefined ? undefined : gate,
+            cluster: output.cluster,
+          }),
         );
-      else (await import("../plan/text.ts")).printReport(output, report);
+      else {
+        (await import("../plan/text.ts")).printReport(output, report);
+        output.nameCluster("out");
+      }
       return exitCodeOf(report, gate);
     },
   });

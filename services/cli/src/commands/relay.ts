@@ -43,7 +43,10 @@ ${flagsHelp(flags)}`,
     tuneProgram(memorySettings.relay);
     await using world = await createFeedWorld(context, "keelson-relay", "info");
     const { clock, telemetry } = world;
-    const source = await openSource(world, parsed, (message) => telemetry.logger.log("warn", message));
+    const source = await openSource(world, parsed, {
+      onWarning: (message) => telemetry.logger.log("warn", message),
+      onOpened: (line) => telemetry.logger.log("info", line),
+    });
     const replicas = parsed.given.has("replicas") ? parsed.values.replicas : undefined;
     const stream = (await import("../feed/open-stream.ts")).openStream(world, { ...parsed.values, replicas }, "relay");
     const events = telemetry.metrics.counter("keelson_relay_events_total", "Events that the stream has acknowledged.");

@@ -25,7 +25,7 @@ export type DrillOptions = {
   /** The limit of each wait that is no recovery. */
   readonly housekeepingMs: number;
   readonly interrupt: AbortSignal;
-  /** Shows the plan, and resolves with whether the user agrees. */
+  /** Shows the plan, and rejects unless the user agrees. */
   readonly confirm: (leaders: readonly ClusterProcess[]) => Promise<void>;
   readonly say: (line: string) => void;
 };

@@ -3,6 +3,7 @@ import { AppError } from "@keelson/base";
 import type { FeedSelection } from "@keelson/history/feed-events";
 import { type FlagSources, type FlagSpec, type FlagValues, parseFlags } from "@keelson/process";
 import { natsAccessFlags } from "@keelson/process/internal";
+import { rejectEmptyFlags } from "../arguments.ts";
 
 export const textFlag = (help: string) => ({ kind: "string", default: undefined, help }) as const;
 const listFlag = (help: string) => ({ kind: "list", default: [], help }) as const;
@@ -16,9 +17,7 @@ export const selectionFlags = {
 
 export const apiSourceFlags = {
   "data-dir": textFlag("use the admin kubeconfig of this data directory"),
-  kubeconfig: textFlag(
-    "kubeconfig file; else $KUBECONFIG, the pod's ServiceAccount, the default data directory's, or ~/.kube/config",
-  ),
+  kubeconfig: textFlag("kubeconfig file; by default kubectl's, and if kubectl has none, the default data directory's"),
   context: textFlag("the kubeconfig's context to use"),
   as: textFlag("impersonate this user"),
   recording: textFlag("follow a recording of keelson record: its directory, or the URL at which it is shared"),
@@ -56,11 +55,8 @@ export function parseOnlyFlags<const Spec extends FlagSpec>(flags: Spec, sources
   const parsed = parseFlags(flags, sources);
   if (!parsed.ok) throw new AppError("cli.usage", parsed.problems.join("; "));
   if (parsed.positional.length > 0) throw new AppError("cli.usage", `unexpected argument: ${parsed.positional[0]}`);
-  // An empty list would mean everything, which an unset shell variable must not select.
-  const empty = Object.entries(parsed.values).find(
-    ([name, value]) => parsed.given.has(name) && (name === "selector" || Array.isArray(value)) && String(value) === "",
-  );
-  if (empty !== undefined) throw new AppError("cli.usage", `--${empty[0]} is empty`);
+  // A script that has no cursor yet passes an empty one.
+  rejectEmptyFlags({ ...parsed, given: new Set([...parsed.given].filter((name) => name !== "cursor")) });
   return parsed;
 }
 

@@ -1,22 +1,28 @@
 // Opens the feed that the flags name: that of a cluster, a recording or a standalone store. A relay runs for months, so
 // each source loads only its own modules.
 import { AppError } from "@keelson/base";
-import type { ClientConfig } from "@keelson/control";
 import { createEtcdClient } from "@keelson/feeds";
 import { type FeedSource, storeSource } from "@keelson/history/internal";
-import { contextOf, type KubeconfigChoice, loadKubeconfig } from "../history/kubeconfig.ts";
+import { clusterLine, recordedClusterName } from "../history/cluster-name.ts";
+import { clusterLoader, clusterNameOf } from "../history/kubeconfig.ts";
 import { clusterSource } from "./cluster-source.ts";
 import { apiSourceFlags, type Parsed, rejectFlags, selectionOf, type sourceFlags, storeSourceFlags } from "./flags.ts";
-import { loadPodConfig } from "./pod-config.ts";
 import type { FeedWorld } from "./world.ts";
 
 type SourceChoice = Parsed<typeof sourceFlags>;
+
+/** Neither text is escaped. */
+export type SourceListener = {
+  readonly onWarning: (message: string) => void;
+  /** Gets the line that names the cluster. A standalone store has none, since the command line names it. */
+  readonly onOpened: (line: string) => void;
+};
 
 /** Throws AppError `cli.usage` if flags of different sources are mixed. */
 export async function openSource(
   world: FeedWorld,
   choice: SourceChoice,
-  onWarning: (message: string) => void,
+  { onWarning, onOpened }: SourceListener,
 ): Promise<FeedSource> {
   const { values, given } = choice;
   if (values.endpoints.length > 0) {
@@ -33,6 +39,7 @@ export async function openSource(
   const location = values.recording;
   if (location === undefined) {
     rejectFlags(given, ["recording-ca-file"], "needs --recording");
+    onOpened(clusterLine(clusterNameOf(cluster, world.context.env)));
     return clusterSource(clusterLoader(cluster, world.context.env), { ...options, as: values.as });
   }
   const { isShared } = await import("../recording/open.ts");
@@ -42,15 +49,8 @@ export async function openSource(
     throw new AppError("cli.usage", "a recording may lack some kinds, so name those to follow with --kinds");
   const { reachRecording } = await import("../recording/connect.ts");
   const recording = await reachRecording({ ...cluster, location, caFile: values["recording-ca-file"] }, world.context);
+  onOpened(clusterLine(recordedClusterName(recording.status, location)));
   return clusterSource(world.cleanup.use(recording).load, options);
-}
-
-/** The loader stays with its context when the kubeconfig's current one changes. */
-function clusterLoader(choice: KubeconfigChoice, env: FeedWorld["context"]["env"]): () => ClientConfig {
-  const inPod = Object.values(choice).every((value) => value === undefined) ? loadPodConfig(env) : undefined;
-  if (inPod !== undefined) return () => loadPodConfig(env) ?? inPod;
-  const pinned = { ...choice, context: contextOf(choice, env) };
-  return () => loadKubeconfig(pinned, env);
 }
 
 async function openStore({ clock, telemetry, cleanup }: FeedWorld, { values }: SourceChoice): Promise<FeedSource> {

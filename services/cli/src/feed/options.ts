@@ -3,7 +3,7 @@ import type { FeedSelection } from "@keelson/history/feed-events";
 
 /** Which cluster to follow, and what of it. */
 export type ClusterOptions = FeedSelection & {
-  /** The path of a kubeconfig. The default is $KUBECONFIG, then the pod's ServiceAccount, then ~/.kube/config. */
+  /** The path of a kubeconfig. The default is kubectl's: $KUBECONFIG, then ~/.kube/config, then the pod's ServiceAccount. */
   readonly kubeconfig?: string | undefined;
   readonly context?: string | undefined;
 };

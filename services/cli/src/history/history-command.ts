@@ -3,11 +3,12 @@ import { backupSourceFlags } from "@keelson/backup";
 import { AppError } from "@keelson/base";
 import { hasStatus, type Query } from "@keelson/control";
 import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
-import { withLongFlags, withWholeTimes } from "../arguments.ts";
+import { rejectEmptyFlags, withLongFlags, withWholeTimes } from "../arguments.ts";
 import type { Command, CommandContext } from "../command.ts";
+import { recordedClusterName } from "./cluster-name.ts";
 import { Connection } from "./connection.ts";
 import { requireKnown } from "./known-names.ts";
-import { followUserKubeconfig } from "./kubeconfig.ts";
+import { clusterNameOf, followUserKubeconfig } from "./kubeconfig.ts";
 import { Output, printable } from "./output.ts";
 
 export const clusterFlags = {
@@ -15,7 +16,7 @@ export const clusterFlags = {
   kubeconfig: {
     kind: "string",
     default: undefined,
-    help: "kubeconfig file; else $KUBECONFIG, the default data directory's, or ~/.kube/config",
+    help: "kubeconfig file; by default kubectl's, and if kubectl has none, the default data directory's",
   },
   context: { kind: "string", default: undefined, help: "the kubeconfig's context to use" },
   as: { kind: "string", default: undefined, help: "impersonate this user" },
@@ -91,6 +92,8 @@ export type HistoryCommand<Spec extends FlagSpec> = {
   readonly flags: Spec;
   /** The fewest and the most arguments. */
   readonly args: readonly [number, number];
+  /** Set if the text is a report for people, which names the cluster itself. Otherwise stderr does, since scripts parse stdout. */
+  readonly isReport?: boolean;
   readonly run: (run: Run<Spec>) => Promise<number>;
   /** Runs first, and returns undefined if the command line needs a connection. */
   readonly runOffline?: (run: Omit<Run<Spec>, "connection">) => Promise<number | undefined>;
@@ -112,14 +115,18 @@ export function historyCommand<const Spec extends FlagSpec>(command: HistoryComm
           "cli.usage",
           [...(parsed.ok ? [] : parsed.problems), `usage: keelson ${name} ${usage}`].join("; "),
         );
+      rejectEmptyFlags(parsed);
       const common = parsed.values as FlagValues<typeof clusterFlags>;
-      const run = { values: parsed.values, args: parsed.positional, output: new Output(context, common), context };
+      const output = new Output(context, common);
+      const run = { values: parsed.values, args: parsed.positional, output, context };
       const code = await command.runOffline?.(run);
       if (code !== undefined) return code;
-      const connection = await connect(common, name, context);
+      const connection = await connect(common, name, { context, output });
       try {
+        if (!output.isJson && command.isReport !== true) output.nameCluster("err");
         return await command.run({ ...run, connection });
       } catch (error) {
+        output.nameCluster("err");
         if (hasStatus(error, 404))
           await requireKnown(connection, namedIn(parsed.positional, parsed.values, connection));
         throw error;
@@ -140,7 +147,21 @@ function namedIn(args: readonly string[], values: Readonly<Record<string, unknow
 
 export type ClusterChoice = Partial<FlagValues<typeof clusterFlags & typeof fileFlag>>;
 
-export async function connect(values: ClusterChoice, name: string, command: CommandContext): Promise<Connection> {
+/** Where a command writes. */
+export type Streams = { readonly context: CommandContext; readonly output: Output };
+
+/** Connects to what the flags name, and sets the cluster of `output`. If that fails, it has named the cluster on stderr. */
+export async function connect(values: ClusterChoice, name: string, streams: Streams): Promise<Connection> {
+  try {
+    return await openConnection(values, name, streams);
+  } catch (error) {
+    streams.output.nameCluster("err");
+    throw error;
+  }
+}
+
+async function openConnection(values: ClusterChoice, name: string, streams: Streams): Promise<Connection> {
+  const { context: command, output } = streams;
   const { file, backup, kubeconfig, context, as } = values;
   const [dataDir, { env }] = [values["data-dir"], command];
   const stray = (Object.keys(backupFlags) as (keyof typeof backupFlags)[]).find((flag) => values[flag] !== undefined);
@@ -158,14 +179,22 @@ export async function connect(values: ClusterChoice, name: string, command: Comm
     const choice = { location: recording, caFile, dataDir, kubeconfig, context };
     // `why` reads the logs and the present from the cluster, if one is named.
     const usesCluster = name === "undo" || (name === "why" && namesCluster(choice));
-    return connectToLiveRecording(choice, { command: `keelson ${name}`, usesCluster, context: command });
+    const connection = await connectToLiveRecording(choice, {
+      command: `keelson ${name}`,
+      usesCluster,
+      context: command,
+    });
+    if (connection.recording !== undefined) output.setCluster(recordedClusterName(connection.recording, recording));
+    return connection;
   }
-  if (location === undefined)
+  if (location === undefined) {
+    output.setCluster(clusterNameOf({ dataDir, kubeconfig, context }, env));
     return new Connection(await followUserKubeconfig({ dataDir, kubeconfig, context }, env), {
       command: `keelson ${name}`,
       as,
       onIndexing: (message) => command.err(`${printable(message)}\n`),
     });
+  }
   if ([dataDir, kubeconfig, context, as].some((value) => value !== undefined)) {
     const flag = file === undefined ? "--backup" : "--file";
     throw new AppError("cli.usage", `${flag} cannot be combined with --data-dir, --kubeconfig, --context or --as`);

@@ -1,22 +1,23 @@
-// Finds the user's kubeconfig files: those that the flags name, those of $KUBECONFIG, or the default one. Without
-// any, a command in a pod uses its ServiceAccount, as kubectl does.
+// Finds the user's kubeconfig files: those that the flags name, or else kubectl's. Without any, a command in a pod
+// uses its ServiceAccount, as kubectl does. Only where kubectl has no cluster at all is the default data directory's used.
 import { existsSync } from "node:fs";
-import { homedir } from "node:os";
-import { delimiter, join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { createNodeClock, readTextFile } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
 import {
   type ClientConfig,
   currentContextOf,
-  definesContext,
   loadUserKubeconfig,
   reloadUserKubeconfig,
   RenewingConfig,
+  serverOfContext,
 } from "@keelson/control";
-import { layoutOf } from "@keelson/supervisor";
+import { layoutOf, usualDataDir } from "@keelson/supervisor";
 import { kubeconfigOptions } from "../feed/kubeconfig-options.ts";
+import { isKubectlConfigured, kubectlFiles, withSameCluster } from "../feed/kubectl-cluster.ts";
 import { hasServiceAccount, loadPodConfig } from "../feed/pod-config.ts";
-import { checkUsualKubeconfig, localContext, usualKubeconfig } from "../found-kubeconfig.ts";
+import { checkUsualKubeconfig, usualKubeconfig } from "../found-kubeconfig.ts";
+import { type ClusterName, withoutLogin } from "./cluster-name.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
 
@@ -68,30 +69,49 @@ export function contextOf(choice: KubeconfigChoice, env: Env): string | undefine
   return choice.context ?? currentContextOf(pathsOf(choice, env), readTextFile);
 }
 
-function podConfigOf({ dataDir, kubeconfig, context }: KubeconfigChoice, env: Env): ClientConfig | undefined {
-  const isChosen = (dataDir ?? kubeconfig ?? context) !== undefined;
-  if (isChosen || existsSync(usualKubeconfig()) || existsSync(homeKubeconfig(env))) return undefined;
-  return hasServiceAccount(env) ? loadPodConfig(env) : undefined;
+/** Names the cluster that the choice leads to. It runs no credential plug-in, and asks no server. */
+export function clusterNameOf(choice: KubeconfigChoice, env: Env): ClusterName {
+  const inPod = podConfigOf(choice, env);
+  if (inPod !== undefined) return { server: inPod.servers[0] ?? "" };
+  return { ...nameInKubeconfigs(pathsOf(choice, env), choice.context), dataDir: dataDirOf(choice, env) };
 }
 
-function homeKubeconfig(env: Env): string {
-  return join(env["HOME"] ?? homedir(), ".kube/config");
+/** Names the cluster of a context in these files, by default of the current one. */
+export function nameInKubeconfigs(paths: readonly string[], chosen: string | undefined): ClusterName {
+  const context = chosen ?? currentContextOf(paths, readTextFile);
+  return { context, server: withoutLogin(serverOfContext(paths, { readFile: readTextFile, context })) };
+}
+
+/** Returns a function that reads the credentials again at each call, and stays with the cluster that is current now. */
+export function clusterLoader(choice: KubeconfigChoice, env: Env): () => ClientConfig {
+  const pinned = { ...choice, context: contextOf(choice, env) };
+  return withSameCluster(() => loadKubeconfig(pinned, env));
+}
+
+function podConfigOf({ dataDir, kubeconfig, context }: KubeconfigChoice, env: Env): ClientConfig | undefined {
+  const isChosen = (dataDir ?? kubeconfig ?? context) !== undefined;
+  return isChosen || !hasServiceAccount(env) || isKubectlConfigured(env) ? undefined : loadPodConfig(env);
+}
+
+/** The data directory whose kubeconfig is used: the one that is named, or the default one if kubectl has no file at all. */
+function dataDirOf({ dataDir, kubeconfig }: KubeconfigChoice, env: Env): string | undefined {
+  if (dataDir !== undefined) return resolve(dataDir);
+  const hasOwn = kubeconfig !== undefined || isKubectlConfigured(env) || kubectlFiles(env).some(existsSync);
+  return hasOwn || !existsSync(usualKubeconfig()) ? undefined : resolve(usualDataDir);
 }
 
 /** The files that the choice leads to, in kubectl's order. Throws AppError `cli.usage`. */
-export function pathsOf({ dataDir, kubeconfig, context }: KubeconfigChoice, env: Env): readonly string[] {
-  if (dataDir !== undefined) return [layoutOf(resolve(dataDir)).adminKubeconfig];
-  if (kubeconfig !== undefined) return [kubeconfig];
-  const listed = (env["KUBECONFIG"] ?? "").split(delimiter).filter((path) => path !== "");
-  const home = homeKubeconfig(env);
-  // `--context prod` means the user's own cluster, whatever lies in the current directory.
-  const isOwn = listed.length === 0 && context !== undefined && context !== localContext;
-  const prefersHome = isOwn && existsSync(home) && definesContext(home, context, readTextFile);
-  const defaults = prefersHome ? [home, usualKubeconfig()] : [usualKubeconfig(), home];
-  const candidates = listed.length > 0 ? listed : defaults;
-  const found = candidates.filter((path) => existsSync(path)).slice(0, listed.length || 1);
-  if (found.length === 0)
-    throw new AppError("cli.usage", `no kubeconfig at ${candidates.join(" or ")}: use --kubeconfig or --data-dir`);
-  if (listed.length === 0 && found[0] !== home) checkUsualKubeconfig();
-  return found;
+function pathsOf(choice: KubeconfigChoice, env: Env): readonly string[] {
+  if (choice.dataDir !== undefined && choice.kubeconfig !== undefined)
+    throw new AppError("cli.usage", "--kubeconfig and --data-dir each name a cluster; give one of them");
+  if (choice.kubeconfig !== undefined) return [choice.kubeconfig];
+  const dataDir = dataDirOf(choice, env);
+  if (dataDir !== undefined) {
+    if (choice.dataDir === undefined) checkUsualKubeconfig();
+    return [layoutOf(dataDir).adminKubeconfig];
+  }
+  const candidates = kubectlFiles(env);
+  const found = candidates.filter((path) => existsSync(path));
+  if (found.length > 0) return found;
+  throw new AppError("cli.usage", `no kubeconfig at ${candidates.join(" or ")}: use --kubeconfig or --data-dir`);
 }

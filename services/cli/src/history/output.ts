@@ -2,6 +2,7 @@
 // a new line nor control the terminal.
 import { styleText } from "node:util";
 import type { CommandContext } from "../command.ts";
+import { clusterLine, type ClusterName } from "./cluster-name.ts";
 
 export type Style = "bold" | "dim" | "red" | "green" | "yellow" | "cyan";
 
@@ -25,6 +26,8 @@ export class Output {
   readonly #context: CommandContext;
   readonly #hasColor: boolean;
   #widths: readonly number[] = [];
+  #cluster: ClusterName | undefined;
+  #hasNamedCluster = false;
 
   constructor(context: CommandContext, { json, color }: { readonly json: boolean; readonly color: string }) {
     const { env } = context;
@@ -32,6 +35,24 @@ export class Output {
     this.isJson = json;
     this.#context = context;
     this.#hasColor = color === "always" || (color === "auto" && canColor);
+  }
+
+  /** The cluster that the output is about. Undefined for a file or a backup, which the command line names. */
+  get cluster(): ClusterName | undefined {
+    return this.#cluster;
+  }
+
+  /** From now on, each JSON value has the field `cluster`. */
+  setCluster(cluster: ClusterName): void {
+    this.#cluster = cluster;
+    this.#context.reviewCluster?.(cluster);
+  }
+
+  /** Prints the line that names the cluster, unless it has been printed. */
+  nameCluster(stream: "out" | "err"): void {
+    if (this.#cluster === undefined || this.#hasNamedCluster || this.#context.reviewCluster !== undefined) return;
+    this.#hasNamedCluster = true;
+    this.#context[stream](`${printable(clusterLine(this.#cluster))}\n`);
   }
 
   line(...spans: readonly Span[]): void {
@@ -55,8 +76,9 @@ export class Output {
     for (const row of rows) this.line(...row.flatMap((cell, column) => [cell, padding(cell, widths[column])]));
   }
 
-  json(value: unknown): void {
-    this.#context.out(`${JSON.stringify(value).replaceAll(unsafe, escapeCode)}\n`);
+  json(value: object): void {
+    const named = this.#cluster === undefined ? value : { ...value, cluster: this.#cluster };
+    this.#context.out(`${JSON.stringify(named).replaceAll(unsafe, escapeCode)}\n`);
   }
 
   /** A remark for the person at the terminal, which does not belong to the result. */

@@ -34,13 +34,13 @@ what could not be checked. With a history, it also names the change behind a pro
     if (input.field !== undefined && input.object === undefined) return toolResult("field needs an object.", true);
     const { logs } = session.settings;
     const mask = new SecretMask();
-    const { out, err, hasFailed } = await session.run(whyCommand, {
+    const { out, err, ...rest } = await session.run(whyCommand, {
       flags: { namespace: input.namespace, all: input.all, logs: logs !== "none" },
       args: [input.object, input.field],
       hooks: logs === "masked" ? { guardLogs: (api) => mask.guard(api) } : {},
       signal: mcpReq.signal,
     });
-    return pagedResult({ out: mask.maskAnswer(out), err: mask.maskAnswer(err), hasFailed }, input.skipLines);
+    return pagedResult({ out: mask.maskAnswer(out), err: mask.maskAnswer(err), ...rest }, input.skipLines);
   });
 }
 

@@ -2,6 +2,8 @@
 import { McpServer } from "@modelcontextprotocol/server";
 import { serveStdio } from "@modelcontextprotocol/server/stdio";
 import { productVersion } from "@keelson/base";
+import { clusterLine } from "../history/cluster-name.ts";
+import { printable } from "../history/output.ts";
 import { addPlanTool } from "./plan-tool.ts";
 import { addReadTools } from "./read-tools.ts";
 import { Session, type Settings } from "./session.ts";
@@ -23,7 +25,9 @@ export async function serveTools(settings: Settings, onError: (error: Error) => 
 }
 
 function serverFor(session: Session): McpServer {
-  const server = new McpServer({ name: "keelson", version: productVersion }, { instructions });
+  const cluster = printable(clusterLine(session.settings.clusterName));
+  const info = { name: "keelson", version: productVersion };
+  const server = new McpServer(info, { instructions: `${instructions}\n${cluster}` });
   addReadTools(server, session);
   addPlanTool(server, session);
   if (session.settings.allowsUndo) addUndoTool(server, session);

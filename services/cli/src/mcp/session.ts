@@ -4,6 +4,8 @@ import { randomBytes } from "node:crypto";
 import type { CallToolResult } from "@modelcontextprotocol/server";
 import { AppError, messageOf } from "@keelson/base";
 import type { Command, CommandContext } from "../command.ts";
+import { movedError } from "../feed/kubectl-cluster.ts";
+import type { ClusterName } from "../history/cluster-name.ts";
 import { isShared } from "../recording/open.ts";
 import { type Answer, answerOf, type Framing, type Printed } from "./answer.ts";
 import { waitingCallsMax } from "./limits.ts";
@@ -16,6 +18,8 @@ export type Settings = {
   readonly env: CommandContext["env"];
   /** The flags that choose the cluster, always with a context. */
   readonly cluster: Flags;
+  /** What those flags led to when the server started. */
+  readonly clusterName: ClusterName;
   /** The flags that choose a recording of that cluster. */
   readonly recording: { readonly recording: string | undefined; readonly "recording-ca-file": string | undefined };
   readonly logs: "masked" | "unmasked" | "none";
@@ -32,7 +36,7 @@ export type Invocation = {
   readonly signal: AbortSignal;
 };
 
-/** What a command printed. It has failed if it threw or exited with 1, and `err` then ends with the reason. */
+/** What a command printed. It has failed if it threw or did not exit with 0, and its output then ends with the reason. */
 export type Outcome = Printed & { readonly hasFailed: boolean };
 
 /** Runs one command at a time, which bounds the memory and the load on the cluster, and keeps two undos apart. */
@@ -47,8 +51,10 @@ export class Session {
 
   /** Runs the command when its turn comes. It does not reject. */
   run(command: Command, invocation: Invocation): Promise<Outcome> {
-    if (this.#waiting === waitingCallsMax)
-      return Promise.resolve({ out: "", err: "too many calls are waiting: send this one again", hasFailed: true });
+    if (this.#waiting === waitingCallsMax) {
+      const err = "too many calls are waiting: send this one again";
+      return Promise.resolve({ out: "", err, cluster: this.settings.clusterName, hasFailed: true });
+    }
     this.#waiting++;
     const outcome = this.#last.then(() => this.#runNow(command, invocation)).finally(() => this.#waiting--);
     this.#last = outcome;
@@ -66,6 +72,7 @@ export class Session {
     );
     let out = "";
     let err = "";
+    let cluster = this.settings.clusterName;
     const context: CommandContext = {
       env: this.settings.env,
       out: (text) => void (out += text),
@@ -73,15 +80,21 @@ export class Session {
       problem: (text) => void (err += `${text}\n`),
       interactive: false,
       journal: false,
+      reviewCluster: (found) => {
+        // A recording has its own cluster, which `why` and `undo` compare with the kubeconfig's.
+        if (found.recording === undefined && found.server !== cluster.server)
+          throw movedError(cluster.server, found.server);
+        cluster = found;
+      },
       ...hooks,
     };
     try {
       signal.throwIfAborted();
       const code = await command.run([...options, "--", ...args.filter((word) => word !== undefined)], context);
-      return { out, err, hasFailed: code === 1 };
+      return { out, err, cluster, hasFailed: code !== 0 };
     } catch (error) {
       context.problem(error instanceof AppError ? error.message : `internal error: ${messageOf(error)}`);
-      return { out, err, hasFailed: true };
+      return { out, err, cluster, hasFailed: true };
     }
   }
 

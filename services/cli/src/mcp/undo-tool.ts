@@ -48,7 +48,11 @@ class TwoStepUndo {
   async show(invocation: Invocation): Promise<CallToolResult> {
     const reviewed: UndoPlan[] = [];
     const hooks = { reviewUndo: (plan: UndoPlan) => void reviewed.push(plan) };
-    const outcome = await this.#session.run(undoCommand, { ...invocation, hooks });
+    const outcome = await this.#session.run(undoCommand, {
+      ...invocation,
+      flags: { ...invocation.flags, "dry-run": true },
+      hooks,
+    });
     const { text, isWhole } = framed(outcome, { bytesMax: undoPlanBytesMax, howToGoOn: () => "" });
     const [plan] = reviewed;
     if (outcome.hasFailed || plan === undefined || plan.steps.length === 0)

@@ -10,6 +10,7 @@ const inputFlags = ["filename", "recursive", "kustomize"] as const;
 /** Reads the files that the command line names. Throws AppError `cli.usage` or `plan.invalid`. */
 export async function changeOf(run: PlanRun): Promise<Change> {
   const { values, args } = run;
+  if (values.all && values.selector !== undefined) throw usageError("--all cannot be combined with -l");
   const [verb = "apply", ...rest] = args;
   const hasInput = values.filename.length > 0 || values.kustomize !== undefined;
   if (values.all && values.selector !== undefined) throw usageError("give either --all or -l");

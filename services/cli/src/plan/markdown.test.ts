@@ -41,7 +41,7 @@ function reportOf(names: readonly string[], text: string): Report {
 
 test("the verdict comes first, then its cause, the harm, and how to accept that", () => {
   const report = reportOf(["conf", "other"], "is rejected: see spec.data, or ask @admins");
-  const [open = ""] = markdownOf(report, "degraded").split("<details>");
+  const [open = ""] = markdownOf(report, { gate: "degraded" }).split("<details>");
   expect(open.split("\n")[0]?.replaceAll("`", "")).toBe(`### ${verdictText(report)}`);
   expect(open).toContain("- `configmap/conf -n shop` is rejected: see `spec.data`, or ask `@admins`\n");
   expect(acceptedIn(open)).toEqual(["down:shop/configmap/conf", "down:shop/configmap/other"]);

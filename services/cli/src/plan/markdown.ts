@@ -10,6 +10,7 @@ import {
   type Report,
 } from "@keelson/plan/report";
 import { nameOf, type Section, sectionsOf, verdictText } from "@keelson/plan/sections";
+import { type ClusterName, describeCluster } from "../history/cluster-name.ts";
 import { printable } from "../history/output.ts";
 import {
   leadingObjectsMax,
@@ -23,13 +24,16 @@ import { remarksOf } from "./text.ts";
 /** A part of the comment. Each item is a whole block of Markdown, so that any of them can be left out. */
 type Part = { readonly title: string; readonly isFolded: boolean; readonly items: readonly string[] };
 
+type MarkdownOptions = { readonly gate?: Gate | undefined; readonly cluster?: ClusterName | undefined };
+
 /**
  * Returns at most `markdownBytesMax` bytes. What does not fit is left out from the end, and counted. With a `gate`, the comment has
  * the lines that accept what fails it.
  */
-export function markdownOf(report: Report, gate?: Gate): string {
+export function markdownOf(report: Report, { gate, cluster }: MarkdownOptions = {}): string {
   const parts = partsOf(report, gate).filter(({ items }) => items.length > 0);
-  const heading = `### ${prose(verdictText(report))}\n`;
+  const where = cluster === undefined ? "" : `\nCluster: ${code(describeCluster(cluster))}\n`;
+  const heading = `### ${prose(verdictText(report))}\n${where}`;
   // Every part keeps its title and its count, however little room the earlier ones leave.
   let room = markdownBytesMax - Buffer.byteLength(heading + parts.map((part) => partText(part, 0)).join(""));
   const texts = parts.map((part) => {

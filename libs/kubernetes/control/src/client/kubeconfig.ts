@@ -102,9 +102,13 @@ export function currentContextOf(paths: readonly string[], readFile: ReadFile): 
   return paths.map((path) => parseFile(readFile(path), path).currentContext).find((name) => name !== undefined);
 }
 
-/** Whether the kubeconfig has a context of that name. */
-export function definesContext(path: string, name: string, readFile: ReadFile): boolean {
-  return parseFile(readFile(path), path).context.has(name);
+/** The server of a context, by default of the current one, as the kubeconfig spells it. No credential is loaded. */
+export function serverOfContext(paths: readonly string[], { readFile, context }: KubeconfigOptions): string {
+  const files = paths.map((path) => parseFile(readFile(path), path));
+  const { cluster } = chooseEntries(files, context);
+  const server = setting(cluster.fields, "server");
+  if (server === undefined) throw invalid(`${cluster.title} has no server`);
+  return server;
 }
 
 /** `plugin` is set if the credentials are still to be fetched. */

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { AppError } from "@keelson/base";
 import type { Change, StoredObject } from "@keelson/history";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
-import { withWholeTimes } from "../../arguments.ts";
+import { rejectEmptyFlags, withWholeTimes } from "../../arguments.ts";
 import type { Command } from "../../command.ts";
 import type { Connection } from "../../history/connection.ts";
 import { clusterFlags, connect, fileFlag } from "../../history/history-command.ts";
@@ -43,10 +43,15 @@ ${flagsHelp(flags)}`,
     const parsed = parseFlags(flags, { argv: own });
     if (!parsed.ok || parsed.positional.length !== 1 || parsed.values.serve === kubectl.length > 0)
       throw new AppError("cli.usage", [...(parsed.ok ? [] : parsed.problems), `usage: ${usage}`].join("; "));
+    rejectEmptyFlags(parsed);
     const { values } = parsed;
+    if (values.json && !values.serve) throw new AppError("cli.usage", "--json needs --serve; for kubectl, add -o json");
+    rejectOtherCluster(kubectl);
     await using cleanup = new AsyncDisposableStack();
     const opened = (connection: Connection): Connection => cleanup.adopt(connection, () => connection.close());
-    const live = opened(await connect(values, "at", context));
+    const output = new Output(context, values);
+    const live = opened(await connect(values, "at", { context, output }));
+    output.nameCluster("err");
     const revision = await live.revisionOf(parsed.positional[0] ?? "");
     const source = (await hasLostDefinitions(live, revision)) ? opened(await connectToState(live, revision)) : live;
     const past = await servePast(source, revision, values.port);
@@ -56,7 +61,6 @@ ${flagsHelp(flags)}`,
     cleanup.defer(() => rmSync(folder, { recursive: true, force: true }));
     const kubeconfig = join(folder, "kubeconfig");
     writeFileSync(kubeconfig, kubeconfigOf(`at-${revision}`, past.url, live.namespace));
-    const output = new Output(context, values);
     output.hint(`revision ${revision}`);
     await printLimits(live, output, { since: revision, until: revision });
     if (!values.serve)
@@ -84,6 +88,14 @@ function splitArguments(words: readonly string[]): {
     else if (flag.kind !== "bool" && equals === "") at++;
   }
   return { own: argv.slice(0, at), kubectl: argv.slice(at) };
+}
+
+/** With one of these flags, kubectl would show and change a cluster's present in place of the past. */
+function rejectOtherCluster(kubectl: readonly string[]): void {
+  const own = kubectl.includes("--") ? kubectl.slice(0, kubectl.indexOf("--")) : kubectl;
+  const flag = own.find((word) => /^(?:--(?:kubeconfig|context|server)(?:=|$)|-s)/.test(word));
+  if (flag !== undefined)
+    throw new AppError("cli.usage", `${flag} would take kubectl out of the past; choose the cluster before WHEN`);
 }
 
 /** The live API server cannot serve the custom resources of a definition that has been deleted since. */

@@ -2,6 +2,7 @@
 import { statSync } from "node:fs";
 import { AppError } from "@keelson/base";
 import { compareStates, type ObjectDiff, patchLines, type StoredObject } from "@keelson/history";
+import { describeCluster } from "../../history/cluster-name.ts";
 import type { Connection } from "../../history/connection.ts";
 import {
   connect,
@@ -14,7 +15,7 @@ import {
 } from "../../history/history-command.ts";
 import { objectForFork } from "../../history/fork-objects.ts";
 import { requireKnown } from "../../history/known-names.ts";
-import type { Output, Span } from "../../history/output.ts";
+import { Output, type Span } from "../../history/output.ts";
 import { printLimits } from "../../history/recording-limits.ts";
 import { printPatch, qualified } from "../../history/render.ts";
 
@@ -56,11 +57,10 @@ namespace/NAME stands for the namespace and its contents. A list that was only r
       if (more.length > 0)
         throw new AppError("cli.usage", "--against takes one moment and no object; narrow it with -n");
       const isFolder = statSync(values.against, { throwIfNoEntry: false })?.isDirectory() === true;
-      const other = await connect(
-        isFolder ? { "data-dir": values.against } : { kubeconfig: values.against },
-        "diff",
-        context,
-      );
+      const otherOutput = new Output(context, values);
+      const choice = isFolder ? { "data-dir": values.against } : { kubeconfig: values.against };
+      const other = await connect(choice, "diff", { context, output: otherOutput });
+      if (otherOutput.cluster !== undefined) output.hint(`Compared with: ${describeCluster(otherOutput.cluster)}`);
       const stateOf = async (of: Connection, until: number): Promise<readonly StoredObject[]> => {
         const all = await Array.fromAsync(
           of.items<StoredObject>("states", { until, showSecrets: options.showSecrets, limit: 500 }),

@@ -30,11 +30,15 @@ export const eventsCommand = historyCommand({
       since: values.since === undefined ? undefined : await connection.revisionOf(values.since, { start: true }),
       until: await connection.revisionOf(values.until ?? "now"),
       text: values.grep,
-      limit: values.limit || 500,
+      limit: values.limit === 0 ? 500 : values.limit + 1,
     };
     const events: PastEvent[] = [];
-    for await (const event of connection.items<PastEvent>("events", parameters))
-      if (events.push(event) === values.limit) break;
+    let hasMore = false;
+    for await (const event of connection.items<PastEvent>("events", parameters)) {
+      hasMore = values.limit > 0 && events.length === values.limit;
+      if (hasMore) break;
+      events.push(event);
+    }
     if (events.length === 0) await requireKnown(connection, parameters);
     await printLimits(connection, output, { ...parameters, resources: ["events"] });
     const rows = events.map(({ atMs, type, reason, namespace, object, message, count }): Span[] => [
@@ -45,9 +49,10 @@ export const eventsCommand = historyCommand({
       ["cyan", object],
       count > 1 ? `${message} (x${count})` : message,
     ]);
-    if (output.isJson) output.json({ events });
+    if (output.isJson) output.json({ events, hasMore });
     else if (rows.length === 0) output.hint("no Events");
     else output.table([["TIME", "TYPE", "REASON", "NAMESPACE", "OBJECT", "MESSAGE"], ...rows]);
+    if (hasMore) output.hint("more Events precede these: use --limit 0");
     return 0;
   },
 });

@@ -6,8 +6,9 @@ import { describeGap, type RecordingStatus, resourceName, type Retention } from 
 import { type FlagSpec, flagsHelp, type FlagValues, LivePair, parseFlags, watchCertificates } from "@keelson/process";
 import { withLongFlags } from "../../arguments.ts";
 import type { Command } from "../../command.ts";
+import { clusterLine } from "../../history/cluster-name.ts";
 import { clusterFlags, historyCommand, recordingFlags } from "../../history/history-command.ts";
-import { contextOf, followUserKubeconfig } from "../../history/kubeconfig.ts";
+import { clusterNameOf, contextOf, followUserKubeconfig } from "../../history/kubeconfig.ts";
 import { Output } from "../../history/output.ts";
 import { retentionLines } from "../../history/retention.ts";
 import type { RecordOptions } from "../../recording/record.ts";
@@ -70,6 +71,7 @@ ${flagsHelp(flags)}`,
     ]);
     const output = new Output(commandContext, { json: values.json, color: "never" });
     const choice = { dataDir: values["data-dir"], kubeconfig: values.kubeconfig, context: values.context };
+    output.hint(clusterLine(clusterNameOf(choice, commandContext.env)));
     const directory = new RecordingDirectory(path);
     await record({
       directory,

@@ -11,7 +11,8 @@ import {
   type UndoPlan,
   type UndoSession,
 } from "@keelson/history";
-import { confirm } from "../../history/confirm.ts";
+import { describeCluster } from "../../history/cluster-name.ts";
+import { requireConfirmation } from "../../history/confirm.ts";
 import type { Connection } from "../../history/connection.ts";
 import { historyCommand, namespaceFlag, onlyObject, recordingFlags, scopeOf } from "../../history/history-command.ts";
 import { requireKnown } from "../../history/known-names.ts";
@@ -24,13 +25,15 @@ export const undoCommand = historyCommand({
   summary: "take back a command, or return an object or a namespace to an earlier time",
   usage: "REVISION | KIND/NAME --to WHEN",
   description: `With a revision, it takes back the whole command that made it, and keeps later changes to other fields. namespace/NAME stands
-for the namespace and its contents. It prints its writes and a simulation of their consequences, and asks; without a terminal and
-without --yes, it only prints them. It says "Done." only when it has seen the intended state.`,
+for the namespace and its contents. It prints its writes and a simulation of their consequences, and asks. It says "Done." only
+when it has seen the intended state. The exit code is 1 if the plan was rejected or not confirmed, and 2 if it was applied, but is not finished or
+its intended state was not seen.`,
   flags: {
     ...namespaceFlag,
     ...recordingFlags,
     to: { kind: "string", default: undefined, help: "the revision, time, time ago or tag to return to" },
     yes: { kind: "bool", default: false, help: "do not simulate the consequences, and do not ask (-y)" },
+    "dry-run": { kind: "bool", default: false, help: "only print the plan and its simulated consequences" },
     force: {
       kind: "bool",
       default: false,
@@ -55,6 +58,9 @@ without --yes, it only prints them. It says "Done." only when it has seen the in
         "cli.usage",
         "specify either a revision, or an object and --to: keelson undo deploy/web --to 10m",
       );
+    if (values.yes && values["dry-run"]) throw new AppError("cli.usage", "--yes cannot be combined with --dry-run");
+    if (values.to === undefined && values.namespace !== undefined)
+      throw new AppError("cli.usage", "a revision stands for its whole command, so --namespace cannot narrow it");
     const target =
       values.to === undefined
         ? { revision: object }
@@ -90,11 +96,14 @@ without --yes, it only prints them. It says "Done." only when it has seen the in
     if (!values.yes) {
       const forecast = await forecastOf(connection, plan.steps);
       if (!output.isJson) printForecast(output, forecast);
-      if (!(await confirm(context, "Apply this plan?"))) {
-        // A caller that reviews the plan tells its user how to apply it.
-        if (context.reviewUndo === undefined) output.hint("nothing was changed; --yes applies the plan without asking");
-        return finish(0, { isApplied: false, forecast });
-      }
+      if (values["dry-run"]) return finish(0, { isApplied: false, forecast });
+      const where = output.cluster === undefined ? "" : ` to ${describeCluster(output.cluster)}`;
+      await requireConfirmation(context, { question: `Apply this plan${where}?`, flag: "--yes" }).catch(
+        (error: unknown) => {
+          finish(1, { isApplied: false, forecast });
+          throw error;
+        },
+      );
     }
     // While the question was open, a claim may have got a volume, or a namespace new contents.
     const { destroys } = values.yes ? plan : await planOf(connection, target);
@@ -104,7 +113,14 @@ without --yes, it only prints them. It says "Done." only when it has seen the in
     if (!applied.ok) throw new AppError("cli.undo", printer.withFlags(applied.message), { cause: applied.cause });
     const { revision, notes, unconfirmed, isDone } = applied;
     if (!output.isJson) printer.outcome(plan, applied);
-    return finish(0, { isApplied: true, isDone, revision, notes: [...plan.notes, ...notes], unconfirmed });
+    const isUnfinished = unconfirmed.length > 0 || plan.notes.some(({ type }) => type === "run-again");
+    return finish(isUnfinished ? 2 : 0, {
+      isApplied: true,
+      isDone,
+      revision,
+      notes: [...plan.notes, ...notes],
+      unconfirmed,
+    });
   },
 });
 

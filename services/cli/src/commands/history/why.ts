@@ -47,6 +47,7 @@ export const whyCommand = historyCommand({
 changes even after its deletion, and says who set a FIELD: a path or its end, such as spec.replicas or image. With a revision, it is keelson show.`,
   flags,
   args: [0, 3],
+  isReport: true,
   runOffline: explainDump,
   run: async (run) => {
     const { values, args, connection, output } = run;
@@ -54,7 +55,7 @@ changes even after its deletion, and says who set a FIELD: a path or its end, su
     if (rest.length > 1)
       throw new AppError("cli.usage", "specify one object and at most one field: keelson why deploy/web image");
     const isRevision = /^\d+$/.test(object);
-    const misplaced = (["exit-code", "all-logs"] as const).find((flag) => values[flag]);
+    const misplaced = (["exit-code", "all-logs", "controllers"] as const).find((flag) => values[flag]);
     if ((isRevision || rest.length > 0) && misplaced !== undefined)
       throw new AppError(
         "cli.usage",
@@ -62,6 +63,7 @@ changes even after its deletion, and says who set a FIELD: a path or its end, su
       );
     if (values.controllers && args.length === 0)
       throw new AppError("cli.usage", "--controllers needs an object; keelson log --all lists every write");
+    if ((isRevision || rest.length > 0) && !output.isJson) output.nameCluster("err");
     if (isRevision) await showRevision(connection, output, { when: object, isAll: values.all, showSecrets: false });
     else if (rest[0] !== undefined) await explainField(run, object, rest[0]);
     else return await explainProblems(run, args.length === 0 ? undefined : object);
@@ -128,6 +130,7 @@ async function explainProblems(run: WhyRun, object: string | undefined): Promise
       for (const line of renderReport(report, layoutFor(run))) output.line(...line);
     else output.line(["bold", `${explanation?.object} no longer exists.`]);
     if (explanation !== undefined) printSteps(run, { ...explanation, steps });
+    output.nameCluster("out");
   }
   return values["exit-code"] ? exitCodes[report?.health ?? "problems"] : 0;
 }
@@ -162,8 +165,9 @@ function isReaction({ user, cause, because, authorFrom }: Change): boolean {
 }
 
 /** A suggested command must reach the cluster that was examined, and not that of the current context. */
-function layoutFor({ values, connection }: WhyRun): Layout {
+function layoutFor({ values, connection, output }: WhyRun): Layout {
   const { "data-dir": dataDir, kubeconfig, context, as, recording, "recording-ca-file": caFile } = values;
+  const localDir = dataDir ?? output.cluster?.dataDir;
   const flagsOf = (given: Readonly<Record<string, string | undefined>>): string =>
     Object.entries(given)
       .map(([name, value]) => (value === undefined ? "" : ` --${name} ${shellWord(value)}`))
@@ -171,7 +175,7 @@ function layoutFor({ values, connection }: WhyRun): Layout {
   return {
     isComplete: values.all,
     kubectlFlags: flagsOf({
-      kubeconfig: dataDir === undefined ? kubeconfig : layoutOf(resolve(dataDir)).adminKubeconfig,
+      kubeconfig: localDir === undefined ? kubeconfig : layoutOf(resolve(localDir)).adminKubeconfig,
       context: context ?? (connection.isLive ? undefined : connection.recording?.context),
       as,
     }),

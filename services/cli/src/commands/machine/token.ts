@@ -73,7 +73,8 @@ export const tokenListCommand: Command = {
   help: `keelson token list: list bootstrap tokens with their expiry and usages.\n\n${flagsHelp(rootFlag)}`,
   flags: rootFlag,
   run: async (argv, context) => {
-    const { files } = rootOf(argv);
+    const { files, positional } = rootOf(argv);
+    if (positional.length > 0) throw new AppError("cli.usage", `unexpected argument: ${positional[0]}`);
     const secrets = await withAdmin(files, (client) =>
       client.list(tokenType, { namespace: "kube-system", fieldSelector: "type=bootstrap.kubernetes.io/token" }),
     );
