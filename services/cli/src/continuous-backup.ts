@@ -47,12 +47,12 @@ export function claimsLocation(values: FlagValues<typeof continuousFlags>): bool
 
 const idWait = { tries: 100, everyMs: 100 };
 
-/** Throws AppError `cli.usage` or `backup.*`. */
-export function settingsOf(values: FlagValues<typeof continuousFlags>, env: CommandContext["env"]): ContinuousSettings {
+/** `ownPassphrase` is called if the user has given none. Throws AppError `cli.usage` or `backup.*`. */
+export function settingsOf(values: FlagValues<typeof continuousFlags>, env: CommandContext["env"], ownPassphrase?: () => string | undefined): ContinuousSettings {
   if (values.to === undefined) throw usage(["specify the location with --to"]);
   if (values.keep < keepMsMin) throw usage(["--keep must be a duration of at least 1h, such as 30d"]);
   const location = parseLocation(values.to, values, env);
-  const passphrase = readPassphrase(values["passphrase-file"], env);
+  const passphrase = readPassphrase(values["passphrase-file"], env) ?? ownPassphrase?.();
   if (passphrase === undefined)
     throw usage(["a continuous backup is always encrypted: give --passphrase-file or KEELSON_BACKUP_PASSPHRASE"]);
   return { location, passphrase, keepMs: values.keep };

@@ -2,6 +2,7 @@
 // flags name are there and valid, and every stored object decrypts. `keelson backup verify` and `keelson restore` call it.
 import type { BackupManifest } from "@keelson/backup";
 import { assert, concatBytes, prefixEnd, utf8 } from "@keelson/base";
+import { keyringFileName } from "@keelson/components/encryption";
 import type { StoreState } from "@keelson/etcd";
 import { checkBackedUpFiles, encryptionFlag } from "@keelson/machine";
 import { checkStoredObjects, type ClusterCheck, flagFileProblems } from "@keelson/machine/internal";
@@ -18,16 +19,18 @@ export async function checkRestoredCluster(
   manifest: BackupManifest | undefined,
   entries: Iterable<StoredValue>,
 ): Promise<ClusterCheck> {
-  if (manifest === undefined) {
-    const { problems } = await checkStoredObjects(undefined, entries);
-    const advice = "the backup has no encryption configuration, so keep a copy of the API server's";
-    return { proved: [], problems: [], unknown: problems.map((problem) => `${problem}; ${advice}`) };
+  const keyring = manifest?.pki[keyringFileName];
+  if (manifest === undefined || manifest.isLocal === true) {
+    const { proved, problems } = await checkStoredObjects(undefined, entries, keyring);
+    const wanted = manifest === undefined ? `the cluster's pki/${keyringFileName}, and of ` : "";
+    const advice = `the backup lacks the key, so keep a copy of ${wanted}any encryption configuration of your own`;
+    return { proved, problems: [], unknown: problems.map((problem) => `${problem}; ${advice}`) };
   }
   const { files, ...ofManifest } = checkBackedUpFiles(manifest);
   const problems = [...ofManifest.problems, ...(await flagFileProblems(files))];
   const count = new Set(files.map(({ path }) => path)).size;
   const complete = `the backup has the cluster's keys${count === 0 ? "" : `, and the ${count === 1 ? "file" : `${count} files`} that its flags name`}`;
-  const ofObjects = await checkStoredObjects(files.find(({ flag }) => flag === encryptionFlag)?.content, entries);
+  const ofObjects = await checkStoredObjects(files.find(({ flag }) => flag === encryptionFlag)?.content, entries, keyring);
   return {
     proved: [...(problems.length + ofManifest.unknown.length === 0 ? [complete] : []), ...ofObjects.proved],
     problems: [...problems, ...ofObjects.problems],

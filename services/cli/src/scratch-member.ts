@@ -1,9 +1,11 @@
 // A backup restored into a temporary directory, with its revision unchanged, for the length of one command.
+import { createHash } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { openLmdbStorage } from "@keelson/adapters/lmdb";
 import { type FetchedSource, fileError } from "@keelson/backup";
 import { createStoreState, type StoreState } from "@keelson/etcd";
+import { databaseVersion } from "@keelson/service-store";
 import { restoreMember } from "./commands/snapshot.ts";
 import { type BackupRequest, scratchDirectoryOf } from "./with-backup.ts";
 
@@ -43,4 +45,14 @@ export async function withScratchMember<T>(
     process.off("exit", remove);
     remove();
   }
+}
+
+/** Yields an etcd snapshot: the database, then its SHA-256. */
+export function* snapshotOfState(state: StoreState): Generator<Uint8Array> {
+  const hash = createHash("sha256");
+  for (const chunk of state.database(databaseVersion).chunks) {
+    hash.update(chunk);
+    yield chunk;
+  }
+  yield hash.digest();
 }

@@ -6,6 +6,7 @@ import { AppError } from "@keelson/base";
 import { parseWhen, whenForms } from "@keelson/history";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import type { CommandContext } from "./command.ts";
+import { type ClusterFlags, findPassphraseFile } from "./own-passphrase.ts";
 
 /** /tmp is often in memory, and a snapshot may have gigabytes. */
 const onDisk = "/var/tmp";
@@ -31,9 +32,18 @@ export const skipHistoryFlag = {
   },
 } as const satisfies FlagSpec;
 
+/** For commands that need no cluster. */
+export const passphraseOfFlag = {
+  "data-dir": {
+    kind: "string",
+    default: undefined,
+    help: "data directory of the cluster whose passphrase is used if none is given (default: that of this host's cluster)",
+  },
+} as const satisfies FlagSpec;
+
 export type BackupRequest = {
   readonly location: string;
-  readonly values: SourceRequest["values"] & Partial<FlagValues<typeof momentFlags & typeof skipHistoryFlag>>;
+  readonly values: SourceRequest["values"] & ClusterFlags & Partial<FlagValues<typeof momentFlags & typeof skipHistoryFlag>>;
   readonly env: CommandContext["env"];
   /** Where the files are written; a temporary directory by default. */
   readonly directory?: string;
@@ -56,7 +66,9 @@ export function exitOnSignal(): void {
 
 export function sourceRequestOf({ location, values, env }: BackupRequest): SourceRequest {
   const moment = values.to === undefined ? undefined : momentOf(values.to);
-  return { location, values, env, moment, timeline: values.timeline, skipHistory: values["skip-history"] };
+  const own = env["KEELSON_BACKUP_PASSPHRASE"] === undefined ? findPassphraseFile(values) : undefined;
+  const withPassphrase = { ...values, "passphrase-file": values["passphrase-file"] ?? own };
+  return { location, values: withPassphrase, env, moment, timeline: values.timeline, skipHistory: values["skip-history"] };
 }
 
 export function scratchDirectoryOf({ directory, env }: BackupRequest): string {

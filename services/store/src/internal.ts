@@ -5,3 +5,4 @@ export { type ImportOptions, runImport } from "./import/run-import.ts";
 export { parseUrls } from "./urls.ts";
 export { readProgress } from "./replica/lag.ts";
 export { recoveryRevisionBump } from "./limits.ts";
+export { applyWholeLog } from "./recovery/stopped-member.ts";

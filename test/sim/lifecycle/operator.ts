@@ -204,7 +204,7 @@ export class Operator {
       case "leave":
         return lifecycle.leave(ports, command.name);
       case "reset":
-        return lifecycle.reset(ports, command.force === true);
+        return lifecycle.reset(ports, command.force === true, () => Promise.resolve());
       case "upgrade":
         return lifecycle.upgrade(ports);
       case "reconfigure":

@@ -1,10 +1,9 @@
 // The two forms of a backup: a plain etcd snapshot, and an encrypted archive of a manifest and a snapshot. Both are streamed.
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { AppError } from "@keelson/base";
 import { ChunkReader, type Chunks } from "./chunks.ts";
 import { decrypt, encrypt, isEncrypted } from "./encryption.ts";
-import { damaged, fileError } from "./errors.ts";
+import { damaged, fileError, needsPassphrase } from "./errors.ts";
 import { manifestBytesMax, scryptCost } from "./limits.ts";
 import { type BackupManifest, parseManifest } from "./manifest.ts";
 
@@ -13,7 +12,6 @@ const digestBytes = 32;
 
 export type ArchiveOptions = {
   readonly passphrase: string;
-  /** Undefined for a local cluster, whose keys are not backed up. */
   readonly manifest: BackupManifest | undefined;
   /** log2 of scrypt's N. */
   readonly cost?: number;
@@ -49,11 +47,7 @@ export async function readBackup(source: Chunks, options: ReadOptions): Promise<
       await readSnapshot(stored.rest(), options);
       return undefined;
     }
-    if (passphrase === undefined)
-      throw new AppError(
-        "backup.encrypted",
-        `${name} is encrypted; give its passphrase with --passphrase-file or KEELSON_BACKUP_PASSPHRASE`,
-      );
+    if (passphrase === undefined) throw needsPassphrase(name);
     const contents = new ChunkReader(decrypt(stored, passphrase, name));
     const manifest = await readManifest(contents, name);
     await readSnapshot(contents.rest(), options);

@@ -4,7 +4,7 @@
 import { createCipheriv, createDecipheriv, createHash, randomBytes, scrypt, timingSafeEqual } from "node:crypto";
 import { AppError } from "@keelson/base";
 import { ChunkReader, type Chunks } from "./chunks.ts";
-import { damaged } from "./errors.ts";
+import { damaged, passphraseHint } from "./errors.ts";
 import { chunkBytes, scryptCost } from "./limits.ts";
 
 const magic = Buffer.from("KEELSON-BACKUP");
@@ -15,7 +15,12 @@ export const tagBytes = 16;
 
 /** Looks at the first bytes and leaves them unread. */
 export async function isEncrypted(reader: ChunkReader): Promise<boolean> {
-  return magic.equals(await reader.peek(magic.length));
+  return isArchiveHead(await reader.peek(magic.length));
+}
+
+/** Whether a file that begins with these bytes is an encrypted single backup. */
+export function isArchiveHead(head: Uint8Array): boolean {
+  return magic.equals(head.subarray(0, magic.length));
 }
 
 /** A passphrase's key, and the header from which the passphrase gives it again. */
@@ -93,7 +98,7 @@ export async function keyOfHeader(header: Buffer, passphrase: string, name: stri
   if (cost < scryptCost.min || cost > scryptCost.max) throw damaged(name, `its scrypt cost ${cost} is out of range`);
   const { key, keyCheck } = await deriveKey(passphrase, header.subarray(offsets.salt, offsets.keyCheck), cost);
   if (timingSafeEqual(keyCheck, header.subarray(offsets.keyCheck, offsets.checksum))) return key;
-  throw new AppError("backup.wrong-passphrase", `wrong passphrase for ${name}; give the one it was written with`);
+  throw new AppError("backup.wrong-passphrase", `wrong passphrase for ${name}; ${passphraseHint}`);
 }
 
 function deriveKey(passphrase: string, salt: Buffer, cost: number): Promise<{ key: Buffer; keyCheck: Buffer }> {

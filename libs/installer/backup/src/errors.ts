@@ -5,6 +5,13 @@ export function damaged(name: string, reason: string): AppError {
   return new AppError("backup.damaged", `${name} is damaged: ${reason}; copy it again, or use another backup`);
 }
 
+export const passphraseHint =
+  "give the one it was written with in --passphrase-file or KEELSON_BACKUP_PASSPHRASE. By default that is a copy of its cluster's /etc/kubernetes/pki/backup-passphrase, or of pki/backup-passphrase in a local cluster's data directory";
+
+export function needsPassphrase(name: string): AppError {
+  return new AppError("backup.encrypted", `${name} is encrypted, and needs a passphrase; ${passphraseHint}`);
+}
+
 const remedies: Readonly<Record<string, string>> = {
   ENOSPC: "the disk is full; free some space or choose another location",
   EDQUOT: "the disk quota is used up; free some space or choose another location",

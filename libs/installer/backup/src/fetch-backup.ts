@@ -18,7 +18,7 @@ export type FetchedBackup = {
   readonly name: string;
   /** A plain etcd snapshot in the scratch directory. */
   readonly snapshotFile: string;
-  /** Undefined for a plain snapshot, and for a local cluster's archive. */
+  /** Undefined for a plain snapshot, and for a local cluster's archive of release 0.8 or earlier. */
   readonly manifest: BackupManifest | undefined;
   /** Removes `snapshotFile`. */
   dispose(): void;

@@ -8,7 +8,7 @@ import { type ListedFile, parseFileName } from "./continuous/names.ts";
 import { listFiles, type Repository } from "./continuous/repository.ts";
 import { openRepository } from "./continuous/settings.ts";
 import { lastTimeOf } from "./continuous/timelines.ts";
-import { fileError } from "./errors.ts";
+import { fileError, needsPassphrase } from "./errors.ts";
 import { fetchBackup, type FetchedBackup, isDirectory } from "./fetch-backup.ts";
 import { openStorage, parseLocation } from "./location.ts";
 import { parseName, timeTag } from "./names.ts";
@@ -88,11 +88,7 @@ export async function findContinuous(request: SourceRequest): Promise<Continuous
       `${storage.locate(later.file)} is newer than the last change in the continuous backup beside it; name that file, or add --to now`,
     );
   const passphrase = readPassphrase(values["passphrase-file"], env);
-  if (passphrase === undefined)
-    throw new AppError(
-      "backup.encrypted",
-      `${storage.locate("")} is encrypted; give its passphrase with --passphrase-file or KEELSON_BACKUP_PASSPHRASE`,
-    );
+  if (passphrase === undefined) throw needsPassphrase(storage.locate(""));
   const repository = openRepository({ location, passphrase });
   await repository.checkPassphrase(files);
   return { repository, files };

@@ -1,7 +1,8 @@
 // Where backups are, as people write it: a path or `s3://bucket/prefix`, with the flags and variables that give access.
 import { X509Certificate } from "node:crypto";
-import { mkdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
+import { makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
 import { AppError } from "@keelson/base";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import { directoryStorage } from "./directory-storage.ts";
@@ -58,7 +59,7 @@ export function openStorage(location: BackupLocation, signal?: AbortSignal): Bac
 /** Creates a directory that is missing. Throws AppError `backup.file-error`. */
 export function ensureDirectory({ kind, path }: BackupLocation): void {
   try {
-    if (kind === "local") mkdirSync(path, { recursive: true, mode: 0o700 });
+    if (kind === "local") makeIgnoredDirectory(path);
   } catch (error) {
     throw fileError(`create the directory ${path}`, error);
   }

@@ -1,4 +1,4 @@
-// What an encrypted backup of a machine carries beside the snapshot: all that a restore on new machines needs.
+// What an encrypted backup carries beside the snapshot: all that a restore on new machines needs.
 import { posix } from "node:path";
 import { damaged } from "./errors.ts";
 
@@ -7,6 +7,8 @@ export type BackupManifest = {
   readonly createdAt: string;
   /** Of the Keelson that wrote it. */
   readonly version: string;
+  /** The backup is of a local cluster. It has no settings or CAs, and only the keys that encrypt Secrets. */
+  readonly isLocal?: boolean;
   /** The cluster's settings verbatim, with fields that this version does not know. */
   readonly cluster: Readonly<Record<string, unknown>>;
   /** Addresses of all members of the store. */
@@ -44,7 +46,7 @@ function problemOf(value: unknown): string | undefined {
   if (!isRecord(value)) return "no fields";
   const { createdAt, version, cluster, controlPlanes, pki, files = {}, flagFiles = {} } = value;
   if (!isText(createdAt) || !isText(version)) return "no time or version";
-  if (!isRecord(cluster) || !isText(cluster["storeToken"])) return "no cluster settings";
+  if (!isRecord(cluster) || (value["isLocal"] !== true && !isText(cluster["storeToken"]))) return "no cluster settings";
   if (!Array.isArray(controlPlanes) || !controlPlanes.every(isText)) return "no list of control planes";
   if (!isTexts(pki) || !isTexts(files) || !isTexts(flagFiles)) return "files that are not text";
   const unsafe =

@@ -1,5 +1,6 @@
 // Single and continuous backups of a cluster: their formats, directories and S3, retention, and reading them back.
-export { type ArchiveOptions, isArchiveFile } from "./archive.ts";
+export { isArchiveFile } from "./archive.ts";
+export { isArchiveHead } from "./encryption.ts";
 export { fileError } from "./errors.ts";
 export { fetchBackup, type FetchedBackup } from "./fetch-backup.ts";
 export {
@@ -11,10 +12,10 @@ export {
   s3Flags,
 } from "./location.ts";
 export type { BackupManifest } from "./manifest.ts";
-export { formatName } from "./names.ts";
+export { formatName, machineTag } from "./names.ts";
 export { readPassphrase } from "./passphrase.ts";
 export { bucketWarnings } from "./s3-bucket.ts";
-export { applyRetention, type BackupOrigin, nextName, probeStorage, saveBackup } from "./save-backup.ts";
+export { applyRetention, type BackupContents, type BackupOrigin, nextName, probeStorage, saveBackup } from "./save-backup.ts";
 export { type BackupStorage, listBackups } from "./storage.ts";
 export {
   fetchContinuous,

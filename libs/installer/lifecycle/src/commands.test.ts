@@ -43,6 +43,8 @@ test.each<[string, Cluster, Cluster, string]>([
   expect(performed.at(-1)).toEqual({ kind: "save-settings", settings });
 });
 
+const refuse = (): Promise<void> => Promise.reject(new Error("not confirmed"));
+
 /** A control plane whose service is stopped. The machines within reach tell of a restore of `restoredCluster`. */
 function stoppedPorts(restoredCluster: string, performed: Step[]): LifecyclePorts {
   const down: Cluster = { lock: "no-quorum", up: "" };
@@ -70,13 +72,13 @@ test.each<[string, (ports: LifecyclePorts) => Promise<void>]>([
 
 test("a stopped control plane from before a restore is reset without --force", async () => {
   const performed: Step[] = [];
-  await reset(stoppedPorts("t", performed), false);
+  await reset(stoppedPorts("t", performed), false, refuse);
   expect(performed.at(-1)).toEqual({ kind: "wipe" });
 });
 
 test("the restore of another cluster with the same CA does not allow a reset", async () => {
   const performed: Step[] = [];
-  await expect(reset(stoppedPorts("other", performed), false)).rejects.toMatchObject({ code: "machine.no-majority" });
+  await expect(reset(stoppedPorts("other", performed), false, refuse)).rejects.toMatchObject({ code: "machine.no-majority" });
   expect(performed).toEqual([]);
 });
 
@@ -112,5 +114,11 @@ test.each([
 ])("a repeated takeover is rejected if %s", async (_, members) => {
   const performed: Step[] = [];
   await expect(takeOverAgain(members, performed)).rejects.toMatchObject({ code: "machine.not-standby" });
+  expect(performed).toEqual([]);
+});
+
+test("even a forced reset asks first if no other control plane answers", async () => {
+  const performed: Step[] = [];
+  await expect(reset(stoppedPorts("other", performed), true, refuse)).rejects.toThrow("not confirmed");
   expect(performed).toEqual([]);
 });

@@ -4,7 +4,7 @@ import { isSuperseded, type MachineFacts, type StoreFacts } from "./facts.ts";
 import { joinLockWaitMs, leaveLockWaitMs, lockPollMs } from "./limits.ts";
 import type { Plan, Rejection } from "./plan.ts";
 import { planJoin } from "./plans/join.ts";
-import { type LeaveFacts, planLeave, planRemoval, planReset } from "./plans/leave.ts";
+import { type LeaveFacts, mayHoldLastCopy, planLeave, planRemoval, planReset } from "./plans/leave.ts";
 import { lockLost } from "./plans/rejections.ts";
 import { changedSettings, planReconfigure, planUpgrade } from "./plans/restart.ts";
 import { planRestore, type RestoreSource } from "./plans/restore.ts";
@@ -33,11 +33,15 @@ export async function leave(ports: LifecyclePorts, name?: string): Promise<void>
   });
 }
 
-export async function reset(ports: LifecyclePorts, force: boolean): Promise<void> {
+/** `confirmLastCopy` is called before the first step if the cluster may end with this machine. It throws to stop the reset. */
+export async function reset(ports: LifecyclePorts, force: boolean, confirmLastCopy: () => Promise<void>): Promise<void> {
   const machine = await observeMachine(ports);
-  await runLocked(ports, { settings: lockerOf(machine), waitMs: leaveLockWaitMs }, async (store) =>
-    planReset(await leaveFacts(ports, machine, store), force),
-  );
+  await runLocked(ports, { settings: lockerOf(machine), waitMs: leaveLockWaitMs }, async (store) => {
+    const facts = await leaveFacts(ports, machine, store);
+    const plan = planReset(facts, force);
+    if (!("reason" in plan) && mayHoldLastCopy(facts)) await confirmLastCopy();
+    return plan;
+  });
 }
 
 /** `installed`: given where a rollout has selected another release, which it replaces. */

@@ -6,6 +6,7 @@ import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeClock } from "@keelson/adapters/node";
 import {
+  type BackupManifest,
   beginBackup,
   type ContinuousSettings,
   ensureDirectory,
@@ -32,9 +33,10 @@ import {
   runContinuousBackup,
   settingsOf,
 } from "../continuous-backup.ts";
+import { keepNote, ownPassphrase } from "../own-passphrase.ts";
 import { asText, timelineLines } from "../render-timelines.ts";
 import { withStore } from "../store-access.ts";
-import { controlPlaneOf, type Machine, manifestOf } from "./backup-source.ts";
+import { controlPlaneOf, localManifest, type Machine, manifestOf } from "./backup-source.ts";
 import { dataDirFlag } from "./running.ts";
 import { usage } from "./snapshot.ts";
 
@@ -118,15 +120,18 @@ async function withMembers<T>(
 }
 
 async function set(cluster: Cluster, values: FlagValues<typeof flags>, context: CommandContext): Promise<void> {
-  const settings = settingsOf(values, context.env);
+  const settings = settingsOf(values, context.env, () => {
+    const own = ownPassphrase(cluster.dataDir);
+    if (own !== undefined) context.err(keepNote(own));
+    return own?.passphrase;
+  });
   const { location } = settings;
   const { clusterId, currentRevision } = await withMembers(cluster, async (_, channel) => {
     const log = storeLogOver([channel]);
-    const { machine } = cluster;
-    const manifest = machine && (() => manifestOf(machine, channel));
+    const manifest = (): Promise<BackupManifest> => currentManifest(cluster, channel);
     const isTakeover = claimsLocation(values);
     const warn = (text: string): void => context.err(`warning: ${text}\n`);
-    await manifest?.();
+    await manifest();
     for (const warning of await checkLocation(settings, log, isTakeover)) warn(warning);
     await beginBackup({
       repository: openRepository(settings),
@@ -153,6 +158,11 @@ async function set(cluster: Cluster, values: FlagValues<typeof flags>, context: 
   context.err("warning: nothing can be restored until the first base snapshot is written; see keelson status\n");
 }
 
+async function currentManifest({ dataDir, machine }: Cluster, channel: RpcChannel): Promise<BackupManifest> {
+  if (machine === undefined) return localManifest(dataDir);
+  return manifestOf({ ...machine, settings: loadSettings(machine.files.settings) }, channel);
+}
+
 async function show(cluster: Cluster): Promise<string> {
   const settings = await cluster.read();
   if (settings === undefined)
@@ -168,8 +178,7 @@ function describe({ location, keepMs }: ContinuousSettings, { machine }: Cluster
   const onDisk = machine === undefined ? "" : " on each control plane";
   const where = location.kind === "s3" ? ` at ${location.access.endpoint}` : onDisk;
   const keep = keepMs % dayMs === 0 ? `${keepMs / dayMs}d` : formatDuration(keepMs);
-  const keys = machine === undefined ? "without" : "with";
-  return `continuous backup to ${openStorage(location).locate("")}${where}, keeping ${keep}; encrypted, ${keys} the cluster's keys`;
+  return `continuous backup to ${openStorage(location).locate("")}${where}, keeping ${keep}; encrypted, with the cluster's keys`;
 }
 
 /** Ends with its parent, which holds the other end of stdin. A further line on stdin says that the backup is off. */
@@ -186,7 +195,7 @@ async function ship(cluster: Cluster, context: CommandContext): Promise<void> {
     await runContinuousBackup(settings, {
       log,
       ended: lines.next().then(({ done }) => (isOff = done !== true)),
-      manifest: machine && (() => manifestOf({ ...machine, settings: loadSettings(machine.files.settings) }, channel)),
+      manifest: () => currentManifest(cluster, channel),
       mayStandBy: machine !== undefined && settings.location.kind === "s3",
       // A control plane that joins later has an empty directory of its own.
       expectsFiles: machine === undefined || settings.location.kind === "s3",

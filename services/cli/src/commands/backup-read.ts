@@ -1,7 +1,6 @@
 // `keelson backup list` and `keelson backup extract`: the backups at a location, and the etcd snapshot in one. Neither needs
 // a running cluster.
-import { createHash } from "node:crypto";
-import { existsSync } from "node:fs";
+import { lstatSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { renameDurably } from "@keelson/adapters/whole-file";
@@ -15,13 +14,12 @@ import {
   s3Flags,
   summarize,
 } from "@keelson/backup";
-import type { StoreState } from "@keelson/etcd";
+import { keyringFileName } from "@keelson/components/encryption";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
-import { databaseVersion } from "@keelson/service-store";
 import type { Command } from "../command.ts";
 import { asText, timelineLines } from "../render-timelines.ts";
-import { withScratchMember } from "../scratch-member.ts";
-import { momentFlags, withBackup } from "../with-backup.ts";
+import { snapshotOfState, withScratchMember } from "../scratch-member.ts";
+import { momentFlags, passphraseOfFlag, withBackup } from "../with-backup.ts";
 import { checkBackup, usage } from "./snapshot.ts";
 
 const listFlags = {
@@ -71,14 +69,23 @@ ${flagsHelp(listFlags)}`,
   },
 };
 
-const extractFlags = { ...backupSourceFlags, ...momentFlags } as const satisfies FlagSpec;
+const extractFlags = {
+  ...backupSourceFlags,
+  ...passphraseOfFlag,
+  ...momentFlags,
+  "keyring-to": {
+    kind: "string",
+    default: undefined,
+    help: "also write the keys that decrypt the snapshot's Secrets to this new file, for --encryption-provider-config",
+  },
+} as const satisfies FlagSpec;
 
 export const backupExtractCommand: Command = {
   name: "backup extract",
   summary: "verify a backup and extract its etcd snapshot to a file",
   help: `keelson backup extract BACKUP FILE: verify a backup and write its etcd snapshot to FILE, for etcdutl or keelson store snapshot.
 BACKUP is a file, an S3 object, or a directory or S3 prefix (the newest backup, or a moment of a continuous one).
-FILE holds every Secret unencrypted.
+FILE is not encrypted, except for its Secrets.
 
 ${flagsHelp(extractFlags)}`,
   flags: extractFlags,
@@ -89,20 +96,28 @@ ${flagsHelp(extractFlags)}`,
     if (source === undefined || target === undefined || more.length > 0)
       throw usage(["specify a backup and the file to write"]);
     const file = resolve(target);
-    if (existsSync(file)) throw usage([`${file} exists; specify a new file`]);
+    const keyringFile = parsed.values["keyring-to"] === undefined ? undefined : resolve(parsed.values["keyring-to"]);
+    if (keyringFile === file) throw usage(["--keyring-to needs a file of its own"]);
+    for (const path of [file, keyringFile ?? []].flat())
+      if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) throw usage([`${path} exists; specify a new file`]);
     const values = { ...parsed.values, "skip-history": true };
     const request = { location: source, values, env: context.env, directory: dirname(file) };
     return withBackup(request, async (backup) => {
       const { name, snapshotFile } = backup;
       for (const warning of backup.warnings) context.err(`warning: ${warning}\n`);
+      const keyring = backup.manifest?.pki[keyringFileName];
+      if (keyringFile !== undefined && keyring === undefined) throw usage([`--keyring-to: ${name} has no generated keys`]);
       try {
         if (backup.point !== undefined)
           await withScratchMember(backup, request, (state) =>
-            writeFile(snapshotFile, snapshotOf(state), { flush: true }),
+            writeFile(snapshotFile, snapshotOfState(state), { flush: true }),
           );
         const { revision, totalKey, totalSize } = await checkBackup(snapshotFile);
+        if (keyringFile !== undefined) await writeFile(keyringFile, keyring ?? "", { mode: 0o600, flag: "wx", flush: true });
         renameDurably(snapshotFile, file);
         context.out(`extracted ${name} to ${file}: revision ${revision}, ${totalKey} keys, ${totalSize} bytes\n`);
+        if (keyring !== undefined && keyringFile === undefined)
+          context.err("note: its Secrets are encrypted; --keyring-to FILE also writes the keys that decrypt them\n");
         return 0;
       } catch (error) {
         throw fileError(`write ${file}`, error);
@@ -110,13 +125,3 @@ ${flagsHelp(extractFlags)}`,
     });
   },
 };
-
-/** The database, then its SHA-256. */
-function* snapshotOf(state: StoreState): Generator<Uint8Array> {
-  const hash = createHash("sha256");
-  for (const chunk of state.database(databaseVersion).chunks) {
-    hash.update(chunk);
-    yield chunk;
-  }
-  yield hash.digest();
-}

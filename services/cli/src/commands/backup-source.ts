@@ -1,13 +1,16 @@
-// The running cluster as the source of a backup: its snapshot, its identity, and on a machine its keys.
+// The running cluster as the source of a backup: its snapshot, its identity and its keys.
 import { existsSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { createGrpcClient } from "@keelson/adapters/grpc";
-import type { ArchiveOptions, BackupManifest, BackupOrigin } from "@keelson/backup";
+import { productVersion } from "@keelson/adapters/node";
+import type { BackupContents, BackupManifest, BackupOrigin } from "@keelson/backup";
 import { roleNames } from "@keelson/lifecycle";
 import { AppError, messageOf } from "@keelson/base";
+import { keyringFileName } from "@keelson/components/encryption";
 import { loadSettings, type MachineFiles, machineFiles, machineManifest, type MachineSettings } from "@keelson/machine";
 import type { RpcChannel, TlsMaterial } from "@keelson/ports";
+import type { FlagSpec } from "@keelson/process";
 import { askControl, type ClusterReport, layoutOf } from "@keelson/supervisor";
 import { etcdserverpb } from "@keelson/wire";
 import { memberForBackup } from "./tools.ts";
@@ -17,15 +20,19 @@ const callLimitMs = 30_000;
 
 export type Machine = { readonly files: MachineFiles; readonly settings: MachineSettings };
 
+export const plainFlag = {
+  plain: { kind: "bool", default: false, help: "save an etcd snapshot, which is not encrypted and has none of the cluster's keys" },
+} as const satisfies FlagSpec;
+
 export type BackupSource = {
+  readonly dataDir: string;
   /** Undefined for a local cluster. */
   readonly machine: Machine | undefined;
   /** Aborted by SIGINT, SIGTERM and SIGHUP, so that a backup can remove its partial output. */
   readonly signal: AbortSignal;
-  snapshot(): AsyncIterable<Uint8Array>;
   origin(kind: BackupOrigin["kind"]): Promise<BackupOrigin>;
-  /** Undefined without a passphrase. */
-  archive(passphrase: string | undefined): Promise<ArchiveOptions | undefined>;
+  /** Begins a snapshot of about `bytes`. Without a passphrase the backup is that snapshot alone. */
+  contents(passphrase: string | undefined): Promise<BackupContents & { readonly bytes: number }>;
 };
 
 /** Undefined unless `dataDir` is a machine's. Throws AppError `cli.usage` on one that is no control plane. */
@@ -62,13 +69,16 @@ export async function withBackupSource<T>(
   for (const name of signals) process.once(name, interrupt);
   try {
     return await use({
+      dataDir: resolve(dataDir),
       machine,
       signal: interruption.signal,
-      snapshot: () => snapshotOf(channel),
       origin: async (kind) => ({ ...(await identityOf(machine, channel)), kind, now: new Date() }),
-      archive: async (passphrase) => {
-        if (passphrase === undefined) return undefined;
-        return { passphrase, manifest: machine && (await manifestOf(machine, channel)) };
+      contents: async (passphrase) => {
+        const begun = await beginSnapshot(channel);
+        if (passphrase === undefined) return { ...begun, archive: undefined };
+        // The keys are read after the snapshot has begun, so they include one that a rotation has just added.
+        const manifest = machine === undefined ? localManifest(resolve(dataDir)) : await manifestOf(machine, channel);
+        return { ...begun, archive: { passphrase, manifest } };
       },
     });
   } catch (error) {
@@ -85,12 +95,47 @@ export async function manifestOf({ files, settings }: Machine, channel: RpcChann
   return machineManifest(files, settings, members.flatMap(({ peerURLs }) => peerURLs.slice(0, 1)).map(hostOfUrl));
 }
 
-async function* snapshotOf(channel: RpcChannel): AsyncGenerator<Uint8Array> {
+/** A local cluster's CAs and settings belong to its host, so its backup carries only the keys of its Secrets. */
+export function localManifest(dataDir: string): BackupManifest {
+  const keyring = layoutOf(dataDir).pki(keyringFileName);
+  const pki = existsSync(keyring) ? { [keyringFileName]: readFileSync(keyring, "utf8") } : {};
+  return { createdAt: new Date().toISOString(), version: productVersion, isLocal: true, cluster: {}, controlPlanes: [], pki };
+}
+
+export function noPassphraseYet(): AppError {
+  return new AppError(
+    "backup.no-passphrase",
+    "the cluster gets its own passphrase when all its machines are upgraded; until then, give one with --passphrase-file",
+  );
+}
+
+/** What the owner of a plain snapshot must know, for stderr. */
+export function plainNote({ dataDir, machine }: Pick<BackupSource, "dataDir" | "machine">): string {
+  if (machine?.settings.role === "store")
+    return "note: this machine has none of the cluster's keys, so neither has the snapshot; restore it on a machine that has them\n";
+  const keyring = (machine?.files ?? layoutOf(dataDir)).pki(keyringFileName);
+  const secrets = existsSync(keyring) ? `its Secrets can be read only with ${keyring}` : "anyone who has it can read its Secrets";
+  return `note: a plain snapshot is not encrypted, and does not carry the cluster's keys; ${secrets}\n`;
+}
+
+async function beginSnapshot(channel: RpcChannel): Promise<{ snapshot: AsyncIterable<Uint8Array>; bytes: number }> {
+  const responses = snapshotResponses(channel);
+  const first = await responses.next();
+  if (first.done === true) throw storeFailure("it sent an empty snapshot");
+  const { blob, remainingBytes } = first.value;
+  async function* snapshot(): AsyncGenerator<Uint8Array> {
+    yield blob;
+    for await (const response of responses) yield response.blob;
+  }
+  return { snapshot: snapshot(), bytes: blob.length + Number(remainingBytes) };
+}
+
+async function* snapshotResponses(channel: RpcChannel): AsyncGenerator<etcdserverpb.SnapshotResponse> {
   try {
     const stream = channel.stream(etcdserverpb.Maintenance.Snapshot, { timeoutMs: snapshotLimitMs });
     stream.send({});
     stream.end();
-    for await (const { blob } of stream.responses) yield blob;
+    yield* stream.responses;
   } catch (error) {
     throw storeFailure(error);
   }

@@ -20,6 +20,7 @@ import {
   type BackupRequest,
   exitOnSignal,
   momentFlags,
+  passphraseOfFlag,
   scratchDirectoryOf,
   sourceRequestOf,
   withBackup,
@@ -28,6 +29,7 @@ import { skipHashCheckFlag, usage } from "./snapshot.ts";
 
 const flags = {
   ...backupSourceFlags,
+  ...passphraseOfFlag,
   ...momentFlags,
   ...skipHashCheckFlag,
   json: { kind: "bool", default: false, help: "print one JSON object" },
@@ -127,7 +129,7 @@ function tryRestore(backup: FetchedSource, request: BackupRequest): Promise<Outc
       backup: backup.name,
       revision: state.revision,
       keys: state.sizes().keys,
-      hasClusterKeys: backup.manifest !== undefined,
+      hasClusterKeys: backup.manifest !== undefined && backup.manifest.isLocal !== true,
     },
     ...(await checkRestoredCluster(backup.manifest, entriesOf(state))),
   }));

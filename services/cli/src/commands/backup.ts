@@ -1,95 +1,120 @@
-// `keelson backup LOCATION`: a consistent snapshot of all API objects; with a passphrase, also the cluster's keys. A
-// backup is reported as saved only after it was read back.
-import { createWriteStream, existsSync, rmSync, statSync } from "node:fs";
-import { basename, dirname } from "node:path";
-import { pipeline } from "node:stream/promises";
-import { renameDurably } from "@keelson/adapters/whole-file";
+// `keelson backup LOCATION`: a consistent snapshot of all API objects, encrypted together with the cluster's keys unless
+// `--plain` is given. A backup is reported as saved only after it was read back.
+import { statSync } from "node:fs";
+import { basename, dirname, resolve } from "node:path";
 import {
   type BackupLocation,
   backupSourceFlags,
   fileError,
   formatName,
+  isArchiveHead,
   nextName,
   openStorage,
   parseLocation,
   readPassphrase,
   saveBackup,
 } from "@keelson/backup";
+import { readMeta } from "@keelson/bolt";
+import { isSnapshotBlock, snapshotBlockBytes, snapshotDigestBytes } from "@keelson/etcd";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
-import type { Command } from "../command.ts";
-import { type BackupSource, withBackupSource } from "./backup-source.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { type OutputKind, requireReplaceable } from "../output-file.ts";
+import { keepNote, ownPassphrase } from "../own-passphrase.ts";
+import { type BackupSource, controlPlaneOf, noPassphraseYet, plainFlag, plainNote, withBackupSource } from "./backup-source.ts";
 import { dataDirFlag } from "./running.ts";
 import { checkBackup, usage } from "./snapshot.ts";
 
-const flags = { ...dataDirFlag, ...backupSourceFlags } as const satisfies FlagSpec;
+const flags = {
+  ...dataDirFlag,
+  ...backupSourceFlags,
+  ...plainFlag,
+  "encrypt-previous-stores": {
+    kind: "bool",
+    default: false,
+    help: "turn the folders that restores have left on this machine into encrypted backups; the agent calls this",
+  },
+} as const satisfies FlagSpec;
+
+const subcommands = "continuous, schedule, list, verify and extract";
+
+/** Without its trailing digest, a file of bbolt is the live database of etcd or of another program. */
+const backupKind: OutputKind = {
+  name: "a backup",
+  matches: (head, size) =>
+    isArchiveHead(head) ||
+    (size % snapshotBlockBytes === snapshotDigestBytes &&
+      (readMeta(head) !== undefined || isSnapshotBlock(head.subarray(0, snapshotBlockBytes)))),
+};
 
 export const backupCommand: Command = {
   name: "backup",
   summary: "back up a running cluster to a file, a directory or S3",
-  help: `keelson backup FILE|DIRECTORY|s3://BUCKET/PREFIX: save a consistent snapshot of all objects, for keelson restore.
-Without a passphrase it is an etcd snapshot, which holds every Secret: keep it safe. With a passphrase it is encrypted, and on a
-machine it also includes the cluster's keys. See also: keelson backup continuous, schedule, list, verify, extract (write ./list for a file of that name).
+  help: `keelson backup FILE|DIRECTORY|s3://BUCKET/PREFIX: save a consistent snapshot of all objects and the cluster's keys, for keelson restore.
+It is encrypted, by default with the cluster's own passphrase. FILE needs a dot or a slash in its name, and replaces only a backup.
+The subcommands of keelson backup are ${subcommands}.
 
 ${flagsHelp(flags)}`,
   flags,
   run: async (argv, context) => {
     const parsed = parseFlags(flags, { argv });
     if (!parsed.ok) throw usage(parsed.problems);
+    const { values } = parsed;
+    const dataDir = resolve(values["data-dir"]);
     const [target, ...more] = parsed.positional;
+    if (values["encrypt-previous-stores"]) {
+      const machine = controlPlaneOf(dataDir);
+      if (machine === undefined || target !== undefined)
+        throw usage(["--encrypt-previous-stores takes no location, and needs a control plane"]);
+      const { encryptPreviousStores } = await import("../previous-store.ts");
+      for (const path of await encryptPreviousStores(machine.files)) context.out(`saved ${path}\n`);
+      return 0;
+    }
+    if (target !== undefined && /^[^./\\]+$/.test(target) && !isDirectory(target))
+      throw usage([`there is no subcommand ${target}, only ${subcommands}; for a file of that name, write ./${target}`]);
     if (target === undefined || more.length > 0)
       throw usage(["specify one backup file, directory or s3://BUCKET/PREFIX"]);
-    const location = parseLocation(target, parsed.values, context.env);
-    const passphrase = readPassphrase(parsed.values["passphrase-file"], context.env);
+    if (values.plain && values["passphrase-file"] !== undefined) throw usage(["--plain takes no passphrase"]);
+    const location = parseLocation(target, values, context.env);
     const isFile = location.kind === "local" && !target.endsWith("/") && !isDirectory(location.path);
-    const isPlainFile = isFile && passphrase === undefined;
-    const backUp = async (source: BackupSource): Promise<number> => {
-      const line = await (isPlainFile
-        ? saveSnapshot(source, location.path)
-        : save(source, location, { isFile, passphrase }));
-      context.out(`${line}\n`);
-      for (const note of backupNotes(location, passphrase, source.machine !== undefined)) context.err(`${note}\n`);
-      return 0;
-    };
-    return withBackupSource(parsed.values["data-dir"], backUp, { isSnapshotOnly: isPlainFile });
+    if (isFile) requireReplaceable(location.path, backupKind);
+    const given = values.plain ? undefined : readPassphrase(values["passphrase-file"], context.env);
+    const request = { location, isFile, isPlain: values.plain, given };
+    await withBackupSource(dataDir, (source) => backUp(source, request, context), { isSnapshotOnly: isFile && given === undefined });
+    return 0;
   },
 };
 
-/** What a backup lacks, for stderr. */
-export function backupNotes(location: BackupLocation, passphrase: string | undefined, isMachine: boolean): string[] {
-  if (passphrase !== undefined) return isMachine ? [] : ["note: the backup of a local cluster does not carry its keys"];
-  const exposed = "warning: without --passphrase-file, anyone who can read the bucket can read every Secret";
-  const keyless =
-    "note: the backup does not carry the cluster's keys, which a restore on new machines needs to keep workers and kubeconfigs; --passphrase-file includes them";
-  return [...(location.kind === "s3" ? [exposed] : []), ...(isMachine ? [keyless] : [])];
-}
+type BackupRequest = {
+  readonly location: BackupLocation;
+  readonly isFile: boolean;
+  readonly isPlain: boolean;
+  /** The user's own passphrase. */
+  readonly given: string | undefined;
+};
 
-async function saveSnapshot(source: BackupSource, file: string): Promise<string> {
-  const part = `${file}.part`;
-  try {
-    await pipeline(source.snapshot(), createWriteStream(part, { mode: 0o600 }));
-    const { revision, totalKey, totalSize } = await checkBackup(part);
-    renameDurably(part, file);
-    return `saved ${file}: revision ${revision}, ${totalKey} keys, ${totalSize} bytes`;
-  } catch (error) {
-    throw fileError(`write ${file}`, error);
-  } finally {
-    if (existsSync(part)) rmSync(part);
-  }
-}
-
-async function save(
-  source: BackupSource,
-  location: BackupLocation,
-  { isFile, passphrase }: { readonly isFile: boolean; readonly passphrase: string | undefined },
-): Promise<string> {
+async function backUp(source: BackupSource, request: BackupRequest, context: CommandContext): Promise<void> {
+  const { location, isFile, isPlain, given } = request;
+  const own = isPlain || given !== undefined ? undefined : ownPassphrase(source.dataDir);
+  const passphrase = given ?? own?.passphrase;
+  // A store-only machine has no key, so its snapshot shows no Secret. The backup that an upgrade takes before the cluster has
+  // a passphrase stays beside the store that it copies, and is removed when the Secrets are encrypted.
+  const staysInside = isFile && dirname(location.path) === source.dataDir;
+  const mayBePlain = isPlain || staysInside || source.machine?.settings.role === "store";
+  if (passphrase === undefined && !mayBePlain) throw noPassphraseYet();
   const storage = openStorage(isFile ? { kind: "local", path: dirname(location.path) } : location, source.signal);
-  const archive = await source.archive(passphrase);
   const file = isFile
     ? basename(location.path)
-    : formatName(await nextName(storage, await source.origin("manual"), archive !== undefined));
-  const bytes = await saveBackup(storage, file, { snapshot: source.snapshot(), archive });
-  const encrypted = archive?.manifest === undefined ? ", encrypted" : ", encrypted, with the cluster's keys";
-  return `saved ${storage.locate(file)}: ${bytes} bytes${archive === undefined ? "" : encrypted}`;
+    : formatName(await nextName(storage, await source.origin("manual"), passphrase !== undefined));
+  const contents = await source.contents(passphrase);
+  const bytes = await saveBackup(storage, file, contents);
+  const saved = `saved ${storage.locate(file)}`;
+  if (passphrase !== undefined) context.out(`${saved}: ${bytes} bytes, encrypted, with the cluster's keys\n`);
+  else if (isFile) {
+    const { revision, totalKey, totalSize } = await checkBackup(location.path);
+    context.out(`${saved}: revision ${revision}, ${totalKey} keys, ${totalSize} bytes\n`);
+  } else context.out(`${saved}: ${bytes} bytes\n`);
+  if (own !== undefined) context.err(keepNote(own));
+  if (passphrase === undefined) context.err(plainNote(source));
 }
 
 function isDirectory(path: string): boolean {

@@ -1,11 +1,22 @@
 // `keelson restore`: restores a local cluster from a backup. On a machine it delegates to machine/restore.ts.
+import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { backupSourceFlags } from "@keelson/backup";
 import { AppError } from "@keelson/base";
+import {
+  addToKeyringFile,
+  type Keyring,
+  keyringFileName,
+  mergeKeyrings,
+  readKeyring,
+} from "@keelson/components/encryption";
 import { clearCluster, restoreCluster } from "@keelson/local";
+import { userEncryptionConfigOf } from "@keelson/local/internal";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
+import { layoutOf } from "@keelson/supervisor";
 import type { Command } from "../command.ts";
 import { isRunning } from "../is-running.ts";
+import { incomingKeyring, keyringFileFlag, readObjects } from "../restored-keyring.ts";
 import { describePoint, momentFlags, skipHistoryFlag, withBackup } from "../with-backup.ts";
 import { isForMachine, machineRestoreFlags, machineRestoreHelp, restoreOnMachine } from "./machine/restore.ts";
 import { dataDirFlag } from "./running.ts";
@@ -14,6 +25,7 @@ import { restoreMember, skipHashCheckFlag, usage } from "./snapshot.ts";
 const flags = {
   ...dataDirFlag,
   ...backupSourceFlags,
+  ...keyringFileFlag,
   ...momentFlags,
   ...skipHistoryFlag,
   ...skipHashCheckFlag,
@@ -46,10 +58,13 @@ ${machineRestoreHelp}`,
     const old = await withBackup({ location, values, env: context.env }, async (backup) => {
       for (const warning of backup.warnings) context.err(`warning: ${warning}\n`);
       if (backup.point !== undefined) context.out(`restoring ${describePoint(backup.point)}\n`);
+      const keyring = incomingKeyring(backup.manifest, values["keyring-file"]);
       await clearCluster(dataDir);
       const nowMs = Date.now();
       return restoreCluster(dataDir, async ({ peerUrl, ...member }) => {
         revision = await restoreMember(backup, { ...member, advertisePeerUrls: [peerUrl], skipHashCheck, nowMs });
+        if (member.name === member.initialCluster.at(-1)?.name)
+          await adoptKeys(dataDir, { keyring, memberDir: member.dataDir });
       });
     });
     context.out(`restored at revision ${revision}; start it with keelson up\n`);
@@ -57,3 +72,26 @@ ${machineRestoreHelp}`,
     return 0;
   },
 };
+
+/** Adds the backup's keys to the cluster's. Throws AppError `backup.undecryptable` if the objects would still be unreadable. */
+async function adoptKeys(
+  dataDir: string,
+  { keyring, memberDir }: { readonly keyring: Keyring; readonly memberDir: string },
+): Promise<void> {
+  const file = layoutOf(dataDir).pki(keyringFileName);
+  const merged = mergeKeyrings(readKeyring(file), keyring);
+  // A store from `keelson store up` has no keys, and its clients decrypt their own values.
+  if (merged.keys.length === 0) return;
+  const configuration = userEncryptionConfigOf(dataDir);
+  const { problems } = await readObjects(
+    memberDir,
+    configuration === undefined ? undefined : readFileSync(configuration),
+    merged,
+  );
+  if (problems.length > 0)
+    throw new AppError(
+      "backup.undecryptable",
+      `${problems.join("; ")}. Name their cluster's pki/${keyringFileName} with --keyring-file FILE, or first give this cluster their configuration with keelson up --extra-args apiserver.encryption-provider-config=FILE`,
+    );
+  addToKeyringFile(file, keyring);
+}

@@ -137,7 +137,7 @@ ${flagsHelp(restoreFlags)}`,
       Object.keys({ ...backupSourceFlags, ...momentFlags }).some((flag) => parsed.given.has(flag)) ||
       location.includes("://") ||
       statSync(file, { throwIfNoEntry: false })?.isDirectory() === true ||
-      (context.env["KEELSON_BACKUP_PASSPHRASE"] !== undefined && (await isArchiveFile(file)));
+      (await isArchiveFile(file));
     const revision = needsFetching
       ? await withBackup({ location, values, env: context.env }, (backup) => restoreFetched(backup, member, context))
       : await restoreSnapshot(file, member, context);
@@ -268,7 +268,7 @@ export async function checkBackup(file: string): ReturnType<typeof readBackupSta
 
 async function requireSnapshot(file: string): Promise<void> {
   if (!(await isArchiveFile(file))) return;
-  const remedy = "keelson backup extract BACKUP FILE --passphrase-file PATH writes the snapshot in it";
+  const remedy = "keelson backup extract BACKUP FILE writes the snapshot in it";
   throw new AppError("backup.encrypted", `${file} is an encrypted backup, not an etcd snapshot; ${remedy}`);
 }
 

@@ -1,9 +1,10 @@
-// Proves that resetting the only control plane does not end a cluster that another one is joining.
+// Proves that resetting the only control plane does not end a cluster that another one is joining, and which
+// resets may erase the last copy of a cluster.
 import { expect, test } from "vitest";
 import type { Member } from "../facts.ts";
 import { firstGeneration } from "../generation.ts";
 import type { MachineSettings } from "../settings.ts";
-import { type LeaveFacts, planReset } from "./leave.ts";
+import { type LeaveFacts, mayHoldLastCopy, planReset } from "./leave.ts";
 
 function withLearner(learner: Partial<Member>, hasQuorum = true): LeaveFacts {
   const settings = { name: "cp-1", role: "control-plane", cluster: { storeToken: "t" } } as MachineSettings;
@@ -36,4 +37,22 @@ test.each([
   ["no quorum can promote the learner", withLearner({}, false), false],
 ])("the cluster ends if %s", (_, facts, force) => {
   expect(planReset(facts, force)).toMatchObject({ steps: expect.arrayContaining([{ kind: "wipe" }]) });
+});
+
+test.each<[string, Partial<Member>, boolean]>([
+  ["a control plane that runs", { isLearner: false }, false],
+  ["a control plane that is down", { isLearner: false, isUp: false }, true],
+  ["store-only, without the keys", { isLearner: false, isStoreOnly: true }, true],
+  ["still joining", {}, true],
+  ["a standby, since the cluster ends until it takes over", { isReplica: true }, true],
+])("the other member is %s", (_, other, isLast) => {
+  expect(mayHoldLastCopy(withLearner(other))).toBe(isLast);
+});
+
+test("a store without settings may be the last copy, and that of a machine which has left is not", () => {
+  const facts = withLearner({});
+  const withSettings = (settings: MachineSettings | undefined): boolean =>
+    mayHoldLastCopy({ ...facts, machine: { ...facts.machine, settings } });
+  const left = { ...facts.machine.settings, operation: { kind: "leave", run: "nothing" } } as MachineSettings;
+  expect([withSettings(undefined), withSettings(left)]).toEqual([true, false]);
 });

@@ -85,6 +85,22 @@ export function planReset(facts: LeaveFacts, force: boolean): Plan | Rejection {
   return withForceHint(departure);
 }
 
+/**
+ * Whether a reset may erase the last copy of the cluster's objects or keys: no other machine is known to run with both. A
+ * machine that has left, was superseded, or never finished its first command holds nothing that the cluster depends on.
+ */
+export function mayHoldLastCopy(facts: LeaveFacts): boolean {
+  const { machine, store } = facts;
+  const { settings, memberId } = machine;
+  if (settings === undefined) return memberId !== undefined;
+  const { operation } = settings;
+  const wasInCluster = operation === undefined || operation.previous !== undefined;
+  if (settings.role === "worker" || !wasInCluster || isSuperseded(machine)) return false;
+  const hasCopy = ({ id, address, isUp, isLearner, isStoreOnly = false, isReplica = false }: Member): boolean =>
+    id !== memberId && address !== settings.address && isUp && !isStoreOnly && (!isLearner || isReplica);
+  return isOnlyControlPlane(facts) || !store.members.some(hasCopy);
+}
+
 function withForceHint({ code, reason }: Rejection): Rejection {
   return reject(
     code,

@@ -162,7 +162,7 @@ function baseOf(
     return { ...source.machine, cluster: origin.cluster, apiServers: [] };
   return reject(
     "machine.none",
-    "this backup has no keys, and this machine is in no cluster: restore a backup that was made with a passphrase, " +
+    "this backup has no keys, and this machine is in no cluster: restore an encrypted backup of a control plane, " +
       "or first make a new cluster (keelson init, or keelson up and down), whose new CA cuts off all workers and kubeconfig files",
   );
 }

@@ -2,7 +2,8 @@
 import { discardJoinToken } from "../access/bootstrap-kubeconfig.ts";
 import { keepClusterAccess } from "../access/cluster-access.ts";
 import { keepNetworkCredentials } from "../access/network-credentials.ts";
-import { runContinuousBackup, runScheduledBackups } from "../backup/backup-task.ts";
+import { reportBackupPlace } from "../backup/backup-place-task.ts";
+import { encryptPreviousStores, runContinuousBackup, runScheduledBackups } from "../backup/backup-task.ts";
 import { keepDnsScaled } from "../dns/dns-task.ts";
 import { reportKubeletConfig } from "../flag-files/kubelet-config.ts";
 import { holdFloatingIp } from "../floating-ip/floating-ip-task.ts";
@@ -38,6 +39,8 @@ const activeControlPlaneTasks: readonly AgentTask[] = [
   holdFloatingIp,
   runScheduledBackups,
   runContinuousBackup,
+  reportBackupPlace,
+  encryptPreviousStores,
   keepDnsScaled,
 ];
 
@@ -65,6 +68,8 @@ const nodeTasks: readonly AgentTask[] = [
   holdFloatingIp,
   runScheduledBackups,
   runContinuousBackup,
+  reportBackupPlace,
+  encryptPreviousStores,
   applyManifests,
   keepDnsScaled,
   keepImages,

@@ -1,12 +1,16 @@
 // The agent's tasks for scheduled and continuous backups. Each backup runs in a separate process, because the agent's event loop also
 // relays API traffic.
 import { spawn } from "node:child_process";
+import { existsSync, readdirSync } from "node:fs";
 import { BackupProcess } from "@keelson/backup/process";
 import { formatDuration } from "@keelson/base";
 import { mainOf, ownModulesFlag } from "@keelson/supervisor";
+import { repeat } from "../repeat.ts";
 import { findSettings } from "../settings/machine-settings.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
-import { cleanUpLimitMs, messageCharsMax, pollMs, runLimitMs } from "./limits.ts";
+import { defaultBackupDirectory } from "./default-schedule.ts";
+import { cleanUpLimitMs, messageCharsMax, pollMs, previousStorePollMs, previousStoreRetryMs, runLimitMs } from "./limits.ts";
+import { previousStores } from "./previous-stores.ts";
 import { withScheduleStore } from "./schedule-store.ts";
 import { BackupScheduler, type RunOutcome } from "./scheduler.ts";
 
@@ -18,8 +22,16 @@ export function runScheduledBackups({ files, settings }: AgentContext): RunningT
     machine: settings.name,
     monotonicMs: () => performance.now(),
     wallMs: () => Date.now(),
-    withStore: (use) => withScheduleStore(files, settings.address, use),
-    run: (signal) => runBackupProcess(files.layout.dataDir, signal),
+    withStore: async (use) => {
+      // A command that is rolled back must leave no backup behind, and a restore's must not replace a good one.
+      const operation = findSettings(files.settings)?.operation;
+      if (operation === undefined || operation.kind === "reconfigure") await withScheduleStore(files, settings.address, use);
+    },
+    lacksDefaultBackup: () => {
+      const directory = defaultBackupDirectory(files);
+      return !existsSync(directory) || !readdirSync(directory).some((name) => name.endsWith("-scheduled.enc"));
+    },
+    run: (signal) => runBackupProcess(["schedule", "--run-now", "--data-dir", files.layout.dataDir], signal),
   });
   let isStopped = false;
   const timer = setTimeout(() => void scheduler.poll().then(() => isStopped || timer.refresh()), pollMs);
@@ -48,9 +60,19 @@ export function runContinuousBackup({ files, settings }: AgentContext): RunningT
   return { warnings: () => backup.warnings(), backupSummary: () => backup.summary(), stop: () => backup.stop() };
 }
 
-function runBackupProcess(dataDir: string, cancelled: AbortSignal): Promise<RunOutcome> {
-  const words = [commandLine, "backup", "schedule", "--run-now", "--data-dir", dataDir];
-  const child = spawn(process.execPath, words, { stdio: ["ignore", "pipe", "pipe"] });
+/** Finishes for a restore that was interrupted, or was made before the cluster had a passphrase. */
+export function encryptPreviousStores({ files, settings }: AgentContext): RunningTask | undefined {
+  if (settings.role !== "control-plane") return undefined;
+  return repeat("encrypt the store from before a restore", async (signal) => {
+    if (previousStores(files).length === 0) return { againMs: previousStorePollMs };
+    const { ok, message } = await runBackupProcess(["--encrypt-previous-stores", "--data-dir", files.layout.dataDir], signal);
+    return ok ? { againMs: previousStorePollMs } : { againMs: previousStoreRetryMs, warnings: [message] };
+  });
+}
+
+/** `words` follow `keelson backup`. */
+function runBackupProcess(words: readonly string[], cancelled: AbortSignal): Promise<RunOutcome> {
+  const child = spawn(process.execPath, [commandLine, "backup", ...words], { stdio: ["ignore", "pipe", "pipe"] });
   const output = { out: "", err: "" };
   const collect = (stream: keyof typeof output) => (text: string) => {
     output[stream] = (output[stream] + text).slice(0, messageCharsMax);

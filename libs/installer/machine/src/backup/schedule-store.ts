@@ -5,23 +5,17 @@ import { hkdfSync } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock } from "@keelson/adapters/node";
-import { type BackupLocation, type ContinuousSettings, fileError } from "@keelson/backup";
-import { AppError } from "@keelson/base";
+import { type ContinuousSettings, fileError } from "@keelson/backup";
+import { AppError, messageOf } from "@keelson/base";
 import { createEtcdClient, type EtcdClient, prefixRange, type StoreEntry } from "@keelson/feeds";
 import type { Logger } from "@keelson/ports";
 import { open, seal } from "../api/sealed.ts";
 import type { MachineFiles } from "../files.ts";
 import { clientUrl } from "../listeners.ts";
-import { natsSeedFile } from "../pki/shared-keys.ts";
+import { backupPassphraseFile, natsSeedFile } from "../pki/shared-keys.ts";
+import { type BackupSchedule, defaultSchedule } from "./default-schedule.ts";
 
-export type BackupSchedule = {
-  /** New each time the schedule is set; results of another schedule do not count. */
-  readonly id: string;
-  readonly everyMs: number;
-  readonly keep: number;
-  readonly location: BackupLocation;
-  readonly passphrase?: string;
-};
+export type { BackupSchedule };
 
 export type RunResult = {
   readonly ok: boolean;
@@ -55,28 +49,53 @@ const sealedSettings = {
     command: "keelson backup continuous",
   },
 } as const satisfies Record<string, SealedSettings>;
+/** Exists while the operator wants no default schedule. It is not sealed, so it outlasts a change of the cluster's keys. */
+const offKey = "/keelson/backup/off";
 const runsPrefix = "/keelson/backup/runs/";
 
 export class ScheduleStore {
   readonly #client: ScheduleClient;
   readonly #key: Buffer;
+  readonly #defaultSchedule: () => BackupSchedule | undefined;
 
-  constructor(client: ScheduleClient, key: Buffer) {
+  constructor(client: ScheduleClient, key: Buffer, defaultSchedule: () => BackupSchedule | undefined) {
     this.#client = client;
     this.#key = key;
+    this.#defaultSchedule = defaultSchedule;
+  }
+
+  /**
+   * Returns the schedule in effect: the operator's, or else the default. Throws AppError `backup.schedule-unreadable` after a
+   * restore without the cluster's keys, unless the default can stand in.
+   */
+  async read(): Promise<BackupSchedule | undefined> {
+    const { entry } = await this.#client.get(sealedSettings.schedule.key);
+    if (entry === undefined) return (await this.#client.get(offKey)).entry === undefined ? this.#defaultSchedule() : undefined;
+    let stored: BackupSchedule;
+    try {
+      stored = this.#decrypt(sealedSettings.schedule, entry) as BackupSchedule;
+    } catch (error) {
+      const fallback = this.#defaultSchedule();
+      if (fallback === undefined) throw error;
+      return { ...fallback, warning: messageOf(error) };
+    }
+    const passphrase = stored.isPlain === true || stored.passphrase !== undefined ? undefined : this.#defaultSchedule()?.passphrase;
+    if (passphrase === undefined) return stored;
+    const warning = `scheduled backups are now encrypted, and a restore needs /etc/kubernetes/pki/${backupPassphraseFile}; keep a copy of it away from the cluster, and then set the schedule again`;
+    return { ...stored, passphrase, warning };
+  }
+
+  /** The two words remove the operator's schedule. Until that is done it stays in effect, so an interruption changes nothing. */
+  async write(schedule: BackupSchedule | "default" | "off"): Promise<void> {
+    if (typeof schedule === "object") return this.#seal(sealedSettings.schedule, schedule);
+    const { entry } = await this.#client.get(offKey);
+    // A conflict means that another command has just made the same change.
+    if (schedule === "off" && entry === undefined) await this.#put(offKey, "true", 0);
+    if (schedule === "default" && entry !== undefined) await this.#client.delete(offKey, entry.modRevision);
+    return this.#seal(sealedSettings.schedule, undefined);
   }
 
   /** Throws AppError `backup.schedule-unreadable` after a restore without the cluster's keys. */
-  read(): Promise<BackupSchedule | undefined> {
-    return this.#open(sealedSettings.schedule);
-  }
-
-  /** Undefined disables the schedule. */
-  write(schedule: BackupSchedule | undefined): Promise<void> {
-    return this.#seal(sealedSettings.schedule, schedule);
-  }
-
-  /** Throws like `read`. */
   readContinuous(): Promise<ContinuousSettings | undefined> {
     return this.#open(sealedSettings.continuous);
   }
@@ -197,7 +216,7 @@ export async function withScheduleStore<T>(
     telemetry: { logger: silent },
   });
   try {
-    return await use(new ScheduleStore(client, key));
+    return await use(new ScheduleStore(client, key, () => defaultSchedule(files)));
   } finally {
     client.close();
   }

@@ -3,13 +3,21 @@ import type { BackupLocation } from "@keelson/backup";
 import type { StoreEntry, StoreWrite } from "@keelson/feeds";
 import { expect, test } from "vitest";
 import { pollMs } from "./limits.ts";
-import { type ScheduleClient, ScheduleStore } from "./schedule-store.ts";
+import { type BackupSchedule, type ScheduleClient, ScheduleStore } from "./schedule-store.ts";
 import { BackupScheduler, type RunOutcome } from "./scheduler.ts";
 
 const hourMs = 3_600_000;
 const yearMs = 365 * 24 * hourMs;
 const access = { endpoint: "https://s3.test", region: "r", accessKeyId: "a", secretAccessKey: "very secret" };
 const bucket: BackupLocation = { kind: "s3", bucket: "b", path: "", access };
+const usual: BackupSchedule = {
+  id: "default",
+  everyMs: 12 * hourMs,
+  keep: 4,
+  location: { kind: "local", path: "/var/lib/keelson/backups" },
+  passphrase: "the cluster's",
+  isDefault: true,
+};
 const succeed = (): Promise<RunOutcome> => Promise.resolve({ ok: true, message: "saved" });
 
 class Cluster {
@@ -22,7 +30,9 @@ class Cluster {
     update: (key, value, revision) => this.#swap(key, value, revision),
     delete: (key, revision) => this.#swap(key, undefined, revision),
   };
-  readonly store = new ScheduleStore(this.client, Buffer.alloc(32));
+  readonly store = new ScheduleStore(this.client, Buffer.alloc(32), () => this.defaultSchedule);
+  defaultSchedule: BackupSchedule | undefined;
+  lacksDefaultBackup = false;
   #revision = 1;
   #nowMs = 0;
 
@@ -36,7 +46,9 @@ class Cluster {
       monotonicMs: () => this.#nowMs,
       wallMs: () => 50 * yearMs + this.#nowMs + skewMs,
       withStore: (use) => use(this.store),
+      lacksDefaultBackup: () => this.lacksDefaultBackup,
       run: (signal) => {
+        this.lacksDefaultBackup = false;
         this.runs.push(machine);
         return run(signal);
       },
@@ -71,7 +83,7 @@ test("a directory gets a backup from each machine, until the schedule ends", asy
   const agents = [cluster.agent("a"), cluster.agent("b")];
   await cluster.schedule({ kind: "local", path: "/backups" });
   await cluster.pass(1.5, ...agents);
-  await cluster.store.write(undefined);
+  await cluster.store.write("off");
   await cluster.pass(2, ...agents);
   expect(cluster.runs).toEqual(["a", "b", "a", "b"]);
 });
@@ -112,7 +124,7 @@ test("a failure is a warning on every machine until another one succeeds", async
 
 test("the stored schedule is sealed, and one sealed with other keys is a warning", async () => {
   const cluster = new Cluster();
-  await new ScheduleStore(cluster.client, Buffer.alloc(32, 1)).write({
+  await new ScheduleStore(cluster.client, Buffer.alloc(32, 1), () => undefined).write({
     id: "1",
     everyMs: hourMs,
     keep: 1,
@@ -128,8 +140,52 @@ test("the stored schedule is sealed, and one sealed with other keys is a warning
 test("a rotation of the keys does not bring back a schedule that is turned off meanwhile", async () => {
   const cluster = new Cluster();
   await cluster.schedule(bucket);
-  const get: ScheduleClient["get"] = (key) => cluster.client.get(key).finally(() => cluster.store.write(undefined));
-  const rotating = new ScheduleStore({ ...cluster.client, get }, Buffer.alloc(32));
+  const get: ScheduleClient["get"] = (key) => cluster.client.get(key).finally(() => cluster.store.write("off"));
+  const rotating = new ScheduleStore({ ...cluster.client, get }, Buffer.alloc(32), () => undefined);
   await expect(rotating.sealAgain("seed")).rejects.toMatchObject({ code: "backup.schedule-conflict" });
-  expect(cluster.entries.size).toBe(0);
+  expect(await cluster.store.read()).toBeUndefined();
+});
+
+test("the default begins with the cluster's passphrase, gives way to the operator's, and stays off", async () => {
+  const cluster = new Cluster();
+  await cluster.pass(1, cluster.agent("a"));
+  expect(cluster.runs).toEqual([]);
+  cluster.defaultSchedule = usual;
+  await cluster.pass(13, cluster.agent("a"));
+  expect(cluster.runs).toHaveLength(2);
+  await cluster.schedule(bucket);
+  expect((await cluster.store.read())?.location).toEqual(bucket);
+  await cluster.store.write("off");
+  await cluster.pass(13, cluster.agent("a"));
+  expect(cluster.runs).toHaveLength(2);
+  await cluster.store.write("default");
+  expect(await cluster.store.read()).toEqual(usual);
+});
+
+test("a machine that has lost its default backups takes one at once", async () => {
+  const cluster = new Cluster();
+  cluster.defaultSchedule = usual;
+  await cluster.pass(1, cluster.agent("a"));
+  cluster.lacksDefaultBackup = true;
+  await cluster.pass(1, cluster.agent("a"));
+  expect(cluster.runs).toHaveLength(2);
+});
+
+test("an earlier release's schedule without a passphrase gets the cluster's, and its owner is told", async () => {
+  const cluster = new Cluster();
+  cluster.defaultSchedule = usual;
+  await cluster.schedule(bucket);
+  const agent = cluster.agent("a");
+  await cluster.pass(0.05, agent);
+  expect((await cluster.store.read())?.passphrase).toBe(usual.passphrase);
+  expect(agent.warnings()).toEqual([expect.stringContaining("pki/backup-passphrase")]);
+  await cluster.store.write({ id: "plain", everyMs: hourMs, keep: 1, location: bucket, isPlain: true });
+  expect((await cluster.store.read())?.passphrase).toBeUndefined();
+});
+
+test("the default stands in for a schedule that was sealed with other keys", async () => {
+  const cluster = new Cluster();
+  await cluster.schedule(bucket);
+  const restored = new ScheduleStore(cluster.client, Buffer.alloc(32, 1), () => usual);
+  expect(await restored.read()).toEqual({ ...usual, warning: expect.stringContaining("set it again") as string });
 });

@@ -2,7 +2,7 @@
 // record for S3, one per machine for a directory. Each measures on its monotonic clock how long the record has been unchanged,
 // so a wrong wall clock costs at most one early backup when an agent starts.
 import { messageOf } from "@keelson/base";
-import { claimLifeMs, retryMs, silentPollsMax } from "./limits.ts";
+import { claimLifeMs, pollMs, retryMs, silentPollsMax } from "./limits.ts";
 import type { BackupSchedule, RunRecord, RunResult, ScheduleStore, StoredRun } from "./schedule-store.ts";
 
 export type RunOutcome = Pick<RunResult, "ok" | "message">;
@@ -12,6 +12,8 @@ export type SchedulerPorts = {
   readonly monotonicMs: () => number;
   readonly wallMs: () => number;
   readonly withStore: (use: (store: ScheduleStore) => Promise<void>) => Promise<void>;
+  /** Whether the default schedule's directory has no backup, as on a machine that was reset and has joined again. */
+  readonly lacksDefaultBackup: () => boolean;
   /** Takes one backup. Never rejects. */
   readonly run: (signal: AbortSignal) => Promise<RunOutcome>;
 };
@@ -23,6 +25,7 @@ export class BackupScheduler {
   #seen: { readonly revision: number; readonly sinceMs: number } | undefined;
   #active: ActiveRun | undefined;
   #last: RunResult | undefined;
+  #scheduleWarning: string | undefined;
   #failedPolls = 0;
   #pollProblem = "";
   #isStopped = false;
@@ -44,9 +47,10 @@ export class BackupScheduler {
 
   warnings(): readonly string[] {
     if (this.#failedPolls >= silentPollsMax) return [`scheduled backups cannot run: ${this.#pollProblem}`];
-    if (this.#last === undefined || this.#last.ok) return [];
+    const ofSchedule = this.#scheduleWarning === undefined ? [] : [this.#scheduleWarning];
+    if (this.#last === undefined || this.#last.ok) return ofSchedule;
     const { machine, endedAtMs, message } = this.#last;
-    return [`the scheduled backup on ${machine} failed at ${new Date(endedAtMs).toISOString()}: ${message}`];
+    return [...ofSchedule, `the scheduled backup on ${machine} failed at ${new Date(endedAtMs).toISOString()}: ${message}`];
   }
 
   async stop(): Promise<void> {
@@ -57,6 +61,7 @@ export class BackupScheduler {
   async #reconcile(store: ScheduleStore): Promise<void> {
     const { machine } = this.#ports;
     const schedule = await store.read();
+    this.#scheduleWarning = schedule?.warning;
     if (schedule === undefined) {
       this.#last = undefined;
       return this.#cancel();
@@ -93,10 +98,10 @@ export class BackupScheduler {
     return nowMs - this.#seen.sinceMs;
   }
 
-  #waitMs({ everyMs, location }: BackupSchedule, record: RunRecord | undefined): number {
+  #waitMs({ everyMs, location, isDefault = false }: BackupSchedule, record: RunRecord | undefined): number {
     if (record?.claimedBy !== undefined) return claimLifeMs;
     if (record?.last === undefined) return 0;
-    if (record.last.ok) return everyMs;
+    if (record.last.ok) return isDefault && this.#ports.lacksDefaultBackup() ? pollMs : everyMs;
     // The fault may be this machine's alone, so the others try first.
     const yields = location.kind === "s3" && record.last.machine === this.#ports.machine;
     return Math.min(everyMs, retryMs) * (yields ? 2 : 1);

@@ -1,5 +1,5 @@
 // `keelson leave` and `keelson reset` on a real machine. The decisions are in `@keelson/lifecycle`.
-import { rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { AppError, messageOf } from "@keelson/base";
 import { leave, reset } from "@keelson/lifecycle";
 import type { MachineFiles } from "../files.ts";
@@ -13,16 +13,19 @@ export function leaveCluster(files: MachineFiles, say: Say, name?: string): Prom
   return leave(lifecyclePorts(files, { say }), name?.toLowerCase());
 }
 
-/**
- * Leaves, and removes everything that `init` or `join` brought. With `isForced` it does so also when the cluster cannot be
- * told. The data of volumes stays, unless `deletesData` is set.
- */
-export async function resetMachine(
-  files: MachineFiles,
-  say: Say,
-  isForced = false,
-  { deletesData = false }: { readonly deletesData?: boolean } = {},
-): Promise<void> {
+export type ResetOptions = {
+  /** Resets the machine also when the cluster cannot be told. */
+  readonly isForced?: boolean;
+  /** Erases the data of volumes too. */
+  readonly deletesData?: boolean;
+  /** Is called before any change if the cluster may end with this machine. It throws to stop the reset. */
+  readonly confirmLastCopy: () => Promise<void>;
+};
+
+/** Leaves, and removes everything that `init` or `join` brought. */
+export async function resetMachine(files: MachineFiles, say: Say, options: ResetOptions): Promise<void> {
+  const { isForced = false, deletesData = false } = options;
+  let { confirmLastCopy } = options;
   try {
     findSettings(files.settings);
   } catch (error) {
@@ -32,7 +35,9 @@ export async function resetMachine(
         "machine.bad-settings",
         `${messageOf(error)}; --force resets this machine regardless, and erases any copy of the store on it`,
       );
+    if ([files.layout.data("store"), files.pki("ca.key")].some((path) => existsSync(path))) await confirmLastCopy();
+    confirmLastCopy = () => Promise.resolve();
     rmSync(files.settings);
   }
-  await reset(lifecyclePorts(files, { say, deletesData }), isForced);
+  await reset(lifecyclePorts(files, { say, deletesData }), isForced, confirmLastCopy);
 }

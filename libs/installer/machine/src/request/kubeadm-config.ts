@@ -132,7 +132,7 @@ const remedies: Readonly<Record<string, string>> = {
   "ClusterConfiguration.dns.disabled": "use --disable dns",
   "ClusterConfiguration.proxy.disabled": "use --disable proxy",
   KubeletConfiguration: "save it as a file of its own, and pass --extra-args kubelet.config=FILE",
-  KubeProxyConfiguration: "save it as a file of its own, and pass --extra-args proxy.config=FILE",
+  KubeProxyConfiguration: "save it as a file of its own, and pass --extra-args kube-proxy.config=FILE",
 };
 
 type Reading = { readonly flags: Record<string, string>; readonly ignored: string[]; readonly problems: string[] };

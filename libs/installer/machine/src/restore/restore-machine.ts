@@ -1,21 +1,25 @@
 // `keelson restore` on a real machine: from a backup, or from the machine's own data when the other control planes are
 // lost. The decisions are in `@keelson/lifecycle`.
-import { readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { lockDirectory } from "@keelson/adapters/node";
 import { resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
+import { addToKeyringFile, emptyKeyring, type Keyring, keyringFileName, mergeKeyrings, readKeyring } from "@keelson/components/encryption";
 import {
   clusterIdOf,
   type ClusterSettings,
   type MachineSettings,
   restore,
   type RestoreSource,
+  type Step,
 } from "@keelson/lifecycle";
 import { certificatesIn } from "@keelson/pki";
 import { retrying, withAdmin } from "../api/api-access.ts";
 import { newJoinToken } from "../api/join-token.ts";
 import { newCertificateKey } from "../api/shared-secrets.ts";
 import { restoredSettings } from "../backup/manifest.ts";
+import { savePreviousManifest } from "../backup/previous-stores.ts";
 import type { MachineFiles } from "../files.ts";
 import type { FileContents } from "../flag-files/find-files.ts";
 import { type Finding, judge } from "../host/preflight.ts";
@@ -26,6 +30,7 @@ import { type ClusterKeys, credentialsFromKeys, installKeys } from "../lifecycle
 import { lifecyclePorts } from "../lifecycle/lifecycle-ports.ts";
 import { type ClusterTrust, ownClusterTrust } from "../lifecycle/survey.ts";
 import { peerUrl } from "../listeners.ts";
+import { backupPassphraseFile } from "../pki/shared-keys.ts";
 import { caIn } from "../rotation/trust.ts";
 import { findSettings, loadSettings } from "../settings/machine-settings.ts";
 import { checkEncryption, checkStandby } from "../standby/check-standby.ts";
@@ -36,7 +41,7 @@ import { decryptingFiles, missingFiles, type ReadObjects } from "./restored-file
 const tokenTtlMs = 24 * 60 * 60 * 1_000;
 const otherCaWarning =
   "the backup has no keys and is of a cluster with another CA: its workers, kubeconfig files and service-account tokens " +
-  "do not work with this one. Join the workers again, or restore a backup that was made with a passphrase";
+  "do not work with this one. Join the workers again, or restore an encrypted backup";
 
 /** The only member of the new store, in the words of `keelson store snapshot restore`. */
 export type MemberToRestore = {
@@ -59,6 +64,8 @@ export type BackupOrigin = {
 
 export type RestoreOptions = {
   readonly origin?: BackupOrigin | undefined;
+  /** The generated keys of the backup's Secrets. They are added to the machine's. */
+  readonly keyring?: Keyring;
   /** What the machine becomes if it is in no cluster. */
   readonly machine?: Omit<MachineSettings, "cluster" | "apiServers"> | undefined;
   /** Changes the flags of the processes. */
@@ -71,7 +78,7 @@ export type RestoreOptions = {
 
 export type Restored = {
   readonly join: JoinLines;
-  /** The folder with the machine's store and certificates from before; empty on a machine that had none. */
+  /** Where the machine's store and keys from before are kept; empty on a machine that had none. */
   readonly before: string;
   readonly warnings: readonly string[];
   /** What the operator has yet to do. The further lines of each are commands to paste. */
@@ -117,6 +124,7 @@ async function run(files: MachineFiles, kind: RestoreSource["kind"], inputs: Inp
     change,
     unpack,
     readObjects,
+    keyring = emptyKeyring,
     ignored = [],
     isTakeover = false,
     say = () => undefined,
@@ -145,7 +153,8 @@ async function run(files: MachineFiles, kind: RestoreSource["kind"], inputs: Inp
     unpackBackup: async (dataDir, settings) => {
       await unpack?.(onlyMember(settings, dataDir));
       if (readObjects === undefined) return;
-      const read = (configuration: Buffer | undefined) => readObjects(dataDir, configuration);
+      const keys = isOwn ? mergeKeyrings(readKeyring(files.pki(keyringFileName)), keyring) : keyring;
+      const read = (configuration: Buffer | undefined) => readObjects(dataDir, configuration, keys);
       const [backedUpPath] = Object.keys(origin?.files ?? {});
       const found = await decryptingFiles({ settings, backedUp, backedUpPath, read, ignored });
       forDecryption = found.contents;
@@ -153,7 +162,8 @@ async function run(files: MachineFiles, kind: RestoreSource["kind"], inputs: Inp
     },
     writeCredentials: async (settings) => {
       if (!isOwn && previous !== undefined) removeCredentials(files);
-      await installKeys(files, settings, isOwn ? {} : origin.pki);
+      await installKeys(files, settings, isOwn ? missingPassphrase(files, origin) : origin.pki);
+      addToKeyringFile(files.pki(keyringFileName), keyring);
       const missing = missingFiles(settings, backedUp);
       warnings.push(...missing.warnings);
       for (const line of installWithCheckpoint(files, new Map([...missing.contents, ...forDecryption]))) say(line);
@@ -172,7 +182,11 @@ async function run(files: MachineFiles, kind: RestoreSource["kind"], inputs: Inp
     const conclusive = checks.filter(({ name, result }) => name !== "Encryption" || result !== "unknown");
     warnings.push(...judge(findingsOf(conclusive), ignored));
   };
-  await restore(isTakeover ? { ...ports, preflight: checkBeforeTakeover } : ports, {
+  const perform = async (step: Step): Promise<void> => {
+    await ports.perform(step);
+    if (step.kind === "checkpoint" && previous !== undefined) await claimCheckpoint(files, previous, step.name);
+  };
+  await restore({ ...ports, perform, ...(isTakeover && { preflight: checkBeforeTakeover }) }, {
     kind,
     origin: origin && { ...origin, ...ofBackup },
     machine,
@@ -192,6 +206,24 @@ async function run(files: MachineFiles, kind: RestoreSource["kind"], inputs: Inp
       wasStandby: previous?.isStandby === true,
     }),
   };
+}
+
+/** Keeps the agent from encrypting the previous store while this command does, and records what its backup must carry. */
+async function claimCheckpoint(files: MachineFiles, previous: MachineSettings, name: string): Promise<void> {
+  const folder = checkpointFolder(files, name);
+  await lockDirectory(folder);
+  try {
+    savePreviousManifest(files, previous, folder);
+  } catch (error) {
+    // A file of the cluster is missing, which the restore may be meant to repair. The folder has the keys anyway.
+    if (!(error instanceof AppError)) throw error;
+  }
+}
+
+function missingPassphrase(files: MachineFiles, origin: BackupOrigin | undefined): ClusterKeys {
+  const passphrase = origin?.pki[backupPassphraseFile];
+  const isMissing = !existsSync(files.pki(backupPassphraseFile));
+  return passphrase !== undefined && isMissing ? { [backupPassphraseFile]: passphrase } : {};
 }
 
 /** Returns warnings. Throws AppError `machine.preflight` unless the objects can be decrypted, or that is ignored. */

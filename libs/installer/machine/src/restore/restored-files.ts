@@ -1,14 +1,16 @@
 // Decides which of a backup's files a restore writes. A file that the machine has is kept, since it may be newer, except
 // for an encryption configuration that cannot decrypt the restored objects.
+import { type Keyring, keyringFileName } from "@keelson/components/encryption";
 import { encryptionFlag } from "../flag-files/file-flags.ts";
 import { digestOnDisk, type FileContents, findFlagFiles, readFromDisk } from "../flag-files/find-files.ts";
 import { judge } from "../host/preflight.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 
-/** Tries to read the objects in a store's directory with an encryption configuration, or with none. */
+/** Tries to read the objects in a store's directory with the generated keys and the user's encryption configuration, if any. */
 export type ReadObjects = (
   dataDir: string,
   configuration: Buffer | undefined,
+  keyring: Keyring,
 ) => Promise<{ readonly problems: readonly string[]; readonly unknown: readonly string[] }>;
 
 export type RestoredFiles = { readonly contents: FileContents; readonly warnings: readonly string[] };
@@ -62,7 +64,7 @@ export async function decryptingFiles(request: DecryptionRequest): Promise<Resto
   const remedy =
     backedUpPath !== undefined && backedUpPath !== named?.path
       ? `Use the backup's configuration: add --extra-args ${encryptionFlag}=${backedUpPath}`
-      : `Name a configuration that can read them with --extra-args ${encryptionFlag}=FILE`;
+      : `Name their cluster's pki/${keyringFileName} with --keyring-file FILE, or a configuration that can read them with --extra-args ${encryptionFlag}=FILE`;
   const finding = { name: "Encryption", text: `${problems.join("; ")}. ${remedy}`, isFatal: true };
   return { contents: new Map(), warnings: judge([finding], ignored) };
 }

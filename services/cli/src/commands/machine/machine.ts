@@ -1,22 +1,33 @@
 // `keelson machine run` (which systemd starts), `keelson leave` and `keelson reset`.
+import { hostname } from "node:os";
 import { startGcTuning, takeServiceManager } from "@keelson/adapters/node";
 import { AppError, messageOf } from "@keelson/base";
 import {
+  findSettings,
   handOverAgent,
   leaveCluster,
   machineFiles,
+  type MachineFiles,
+  type MachineSettings,
   resetMachine,
   rootFlag,
   runMachine,
   type RunningMachine,
 } from "@keelson/machine";
+import { defaultBackupDirectory } from "@keelson/machine/backup/internal";
 import { flagsHelp, type FlagSpec, type FlagValues, parseFlags } from "@keelson/process";
 import type { Command } from "../../command.ts";
+import { type Confirmation, requireConfirmation } from "../../history/confirm.ts";
 import { createProgress } from "../../progress.ts";
 
 const resetFlags = {
   ...rootFlag,
   force: { kind: "bool", default: false, help: "reset even if the cluster is unreachable or would lose its quorum" },
+  "erase-last-copy": {
+    kind: "bool",
+    default: false,
+    help: "do not ask before erasing what may be the last copy of the cluster's objects, keys and backups",
+  },
   "delete-data": {
     kind: "bool",
     default: false,
@@ -94,16 +105,38 @@ address as NAME. Without NAME, this machine leaves the cluster and stops; keelso
 export const resetCommand: Command = {
   name: "reset",
   summary: "undo keelson init or keelson join on this machine",
-  help: `keelson reset: leave the cluster, stop everything and delete all of Keelson's files. The data of volumes stays, and is listed.\n\n${flagsHelp(resetFlags)}`,
+  help: `keelson reset: leave the cluster, stop everything and delete all of Keelson's files. The data of volumes stays, and is listed.
+If no other control plane answers, the cluster may end with this machine, and the command asks first.\n\n${flagsHelp(resetFlags)}`,
   flags: resetFlags,
   run: async (argv, context) => {
     const { values } = readWords(resetFlags, argv, 0);
-    await resetMachine(machineFiles(values.root), (text) => context.out(`[reset] ${text}\n`), values.force, {
+    const files = machineFiles(values.root);
+    await resetMachine(files, (text) => context.out(`[reset] ${text}\n`), {
+      isForced: values.force,
       deletesData: values["delete-data"],
+      confirmLastCopy: async () => {
+        if (!values["erase-last-copy"]) await requireConfirmation(context, lastCopyConfirmation(files, values["delete-data"]));
+      },
     });
     return 0;
   },
 };
+
+function lastCopyConfirmation(files: MachineFiles, deletesData: boolean): Confirmation {
+  const { name, cluster } = settingsIfReadable(files) ?? { name: hostname(), cluster: undefined };
+  const which = cluster === undefined ? "its cluster" : `the cluster ${cluster.clusterName}`;
+  const volumes = deletesData ? ", and the data of its volumes" : "";
+  const question = `${name} may hold the last copy of ${which}. Erase all objects, the CAs and keys, and the backups in ${defaultBackupDirectory(files)} with their passphrase${volumes}?`;
+  return { question, name, flag: "--erase-last-copy" };
+}
+
+function settingsIfReadable(files: MachineFiles): MachineSettings | undefined {
+  try {
+    return findSettings(files.settings);
+  } catch {
+    return undefined; // --force resets a machine whose settings are damaged
+  }
+}
 
 export function readWords<const Spec extends FlagSpec>(
   spec: Spec,

@@ -1,10 +1,8 @@
 // `keelson restore` on a machine: from a backup, or from the machine's own data when the other control planes are lost.
 import { existsSync } from "node:fs";
-import { join, resolve } from "node:path";
-import { openLmdbStorage } from "@keelson/adapters/lmdb";
+import { resolve } from "node:path";
 import { backupSourceFlags, type FetchedSource } from "@keelson/backup";
 import { AppError } from "@keelson/base";
-import { createStoreState } from "@keelson/etcd";
 import {
   type BackupOrigin,
   findSettings,
@@ -18,12 +16,12 @@ import {
   restoreMachine,
   withExtraArgs,
 } from "@keelson/machine";
-import { checkStoredObjects } from "@keelson/machine/internal";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import { layoutOf, usualDataDir } from "@keelson/supervisor";
 import type { CommandContext } from "../../command.ts";
 import { printable } from "../../history/output.ts";
-import { type ClusterCheck, entriesOf } from "../../restored-cluster.ts";
+import { withPreviousStoreEncrypted } from "../../previous-store.ts";
+import { incomingKeyring, keyringFileFlag, readObjects } from "../../restored-keyring.ts";
 import { describePoint, momentFlags, skipHistoryFlag, withBackup } from "../../with-backup.ts";
 import { restoreMember, skipHashCheckFlag } from "../snapshot.ts";
 
@@ -31,6 +29,7 @@ export const machineRestoreFlags = {
   ...newMachineFlags,
   "remove-extra-args": reconfigureFlags["remove-extra-args"],
   ...backupSourceFlags,
+  ...keyringFileFlag,
   ...momentFlags,
   ...skipHistoryFlag,
   ...skipHashCheckFlag,
@@ -69,6 +68,7 @@ export async function restoreOnMachine(argv: readonly string[], context: Command
       "cli.usage",
       "--force-new-cluster goes on with the newest data; --to and --timeline need a backup",
     );
+  if (isForced && given.has("keyring-file")) throw new AppError("cli.usage", "--keyring-file needs a backup");
   const files = machineFiles(root);
   const present = findSettings(files.settings);
   const isNew = present === undefined || (present.operation?.kind === "restore" && !present.operation.previous);
@@ -81,6 +81,7 @@ export async function restoreOnMachine(argv: readonly string[], context: Command
   const change = (settings: MachineSettings): MachineSettings => withExtraArgs(settings, values);
   const fromBackup = (backup: FetchedSource): Promise<Restored> => {
     const { name, manifest, point } = backup;
+    const origin = manifest?.isLocal === true ? undefined : (manifest as BackupOrigin | undefined);
     for (const warning of backup.warnings) context.err(`warning: ${warning}\n`);
     const made = manifest === undefined ? "" : `, made at ${manifest.createdAt}`;
     say(`verified ${name}${point === undefined ? made : `: ${describePoint(point)}`}`);
@@ -90,8 +91,9 @@ export async function restoreOnMachine(argv: readonly string[], context: Command
         await restoreMember(backup, { ...member, advertisePeerUrls: [peerUrl], skipHashCheck, stopsParent: true });
       },
       {
-        origin: manifest as BackupOrigin | undefined,
-        machine: isNew && manifest !== undefined ? machineOf(values, "control-plane") : undefined,
+        origin,
+        keyring: incomingKeyring(manifest, values["keyring-file"]),
+        machine: isNew && origin !== undefined ? machineOf(values, "control-plane") : undefined,
         change,
         readObjects,
         ignored: values["ignore-preflight-errors"],
@@ -99,22 +101,14 @@ export async function restoreOnMachine(argv: readonly string[], context: Command
       },
     );
   };
-  const restored =
+  const restoring =
     location === undefined
-      ? await goOnAlone(files, say, change, values["ignore-preflight-errors"])
-      : await withBackup({ location, values, env: context.env }, fromBackup);
+      ? goOnAlone(files, say, change, values["ignore-preflight-errors"])
+      : withBackup({ location, values, env: context.env }, fromBackup);
+  const restored = await withPreviousStoreEncrypted(files, await restoring);
   for (const warning of restored.warnings) context.err(`warning: ${warning}\n`);
   context.out(values.json ? `${JSON.stringify(restored, null, 2)}\n` : restoreSummary(restored));
   return 0;
-}
-
-async function readObjects(dataDir: string, configuration: Buffer | undefined): Promise<ClusterCheck> {
-  const storage = openLmdbStorage({ directory: join(dataDir, "data") });
-  try {
-    return await checkStoredObjects(configuration, entriesOf(createStoreState({ storage })));
-  } finally {
-    await storage.close();
-  }
 }
 
 export function restoreSummary({ join: joinLines, before, leftToDo }: Restored): string {

@@ -7,6 +7,7 @@ import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import { readProgress } from "@keelson/service-store/internal";
 import type { Command } from "../../command.ts";
 import { printable } from "../../history/output.ts";
+import { withPreviousStoreEncrypted } from "../../previous-store.ts";
 import { lagText } from "../../render.ts";
 import { restoreSummary } from "./restore.ts";
 
@@ -56,7 +57,7 @@ ${flagsHelp(flags)}`,
     const completeAt = progress && new Date(progress.completeAtMs).toISOString();
     if (progress !== undefined)
       say(`this standby has every write from before ${completeAt}, ${lagText(Date.now() - progress.completeAtMs)} ago`);
-    const restored = await takeOver(files, { say, change, ignored });
+    const restored = await withPreviousStoreEncrypted(files, await takeOver(files, { say, change, ignored }));
     for (const warning of restored.warnings) context.err(`warning: ${warning}\n`);
     context.out(values.json ? `${JSON.stringify({ ...restored, completeAt }, null, 2)}\n` : restoreSummary(restored));
     return 0;
