@@ -10,7 +10,7 @@ const layers: FolderLayers = [
   ["access", "backup", "credentials", "host", "load-balancer"],
   ["discovery"],
   ["floating-ip", "processes", "request", "status"],
-  ["dns", "lifecycle", "rotation"],
+  ["dns", "encryption", "lifecycle", "rotation"],
   ["rollout"],
   ["init", "join", "leave", "standby", "store-only", "upgrade"],
   ["agent", "restore"],

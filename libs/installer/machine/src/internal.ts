@@ -11,3 +11,4 @@ export { checkStoredObjects, type ClusterCheck, flagFileProblems } from "./flag-
 export { type Rehearsal, rehearseTakeover } from "./restore/rehearse-takeover.ts";
 export { storedObjects } from "./store/stored-objects.ts";
 export { backupPassphraseFile, keyringTextOf } from "./pki/shared-keys.ts";
+export { withMachineEncryption } from "./encryption/rotate-key.ts";

@@ -10,6 +10,7 @@ export const checkNames = [
   "Service",
   "HostSetup",
   "FlagFiles",
+  "Encryption",
   "Quorum",
   "Rollout",
   "NodeUnreachable",

@@ -24,7 +24,9 @@ export function createTransformer(
   const tools = { ...world, ciphers, rpcClient: world.kmsClient ?? world.rpcClient };
   const readDefault =
     defaultConfigFile === undefined ? undefined : followDefaultConfig(defaultConfigFile, files, telemetry.logger);
-  if (configFile === undefined) return readDefault && new Transformer([], tools, readDefault);
+  // For a rollback to 0.8, a user names the generated file in the other flag too. It must still be followed.
+  if (configFile === undefined || configFile === defaultConfigFile)
+    return readDefault && new Transformer([], tools, readDefault);
   const read = (source: string): readonly EncryptedResources[] => {
     const config = readEncryptionConfig(source);
     if (config.ok) return config.value;

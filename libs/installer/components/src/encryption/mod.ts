@@ -10,3 +10,6 @@ export {
   readKeyring,
   renderKeyring,
 } from "./keyring.ts";
+export { holderOf, type KeyHolder } from "./next-step.ts";
+export { readProgress } from "./progress.ts";
+export { advanceEncryption, type EncryptedCluster, requestRotation, unfinishedEncryption } from "./rotation.ts";

@@ -5,6 +5,7 @@ import { keepNetworkCredentials } from "../access/network-credentials.ts";
 import { reportBackupPlace } from "../backup/backup-place-task.ts";
 import { encryptPreviousStores, runContinuousBackup, runScheduledBackups } from "../backup/backup-task.ts";
 import { keepDnsScaled } from "../dns/dns-task.ts";
+import { keepSecretsEncrypted } from "../encryption/encryption-task.ts";
 import { reportKubeletConfig } from "../flag-files/kubelet-config.ts";
 import { holdFloatingIp } from "../floating-ip/floating-ip-task.ts";
 import { removeDisabledParts } from "../host/disabled-parts.ts";
@@ -62,6 +63,7 @@ const nodeTasks: readonly AgentTask[] = [
   deliverCertificates,
   keepClusterAccess,
   keepNetworkCredentials,
+  keepSecretsEncrypted,
   discardJoinToken,
   removeDisabledParts,
   keepPodsForwarded,

@@ -15,6 +15,8 @@ import { configMapName } from "../api/join-objects.ts";
 import { type JoinToken, parseJoinToken, textOfToken } from "../api/join-token.ts";
 import { serversIn } from "../api/server-addresses.ts";
 import { readSharedSecret, sharedSecretName } from "../api/shared-secrets.ts";
+import { followKeys } from "../encryption/key-transfer.ts";
+import { readPublishedKeys } from "../encryption/published-keys.ts";
 import type { MachineFiles } from "../files.ts";
 import type { FileContents } from "../flag-files/find-files.ts";
 import { withIpv6Address } from "../host/ipv6-address.ts";
@@ -30,6 +32,7 @@ import { type LifecycleInputs, lifecyclePorts } from "../lifecycle/lifecycle-por
 import { machineFacts, otherControlPlanes } from "../lifecycle/machine-facts.ts";
 import { authorityHash } from "../pki/authority-hash.ts";
 import { frontUrl } from "../pki/kubeconfigs.ts";
+import { encryptionFiles } from "../pki/shared-keys.ts";
 import type { joinFlags } from "../request/flags.ts";
 import { machineOf } from "../request/read-request.ts";
 import { storeOnlyMachineOf } from "../request/store-only.ts";
@@ -40,6 +43,7 @@ import {
   loadSettings,
   type MachineSettings,
 } from "../settings/machine-settings.ts";
+import { withStoreClient } from "../store/store-client.ts";
 import { discover, type Discovery } from "./discover.ts";
 
 const endpointsLimitMs = 30_000;
@@ -159,13 +163,30 @@ async function discoveredInputs(request: JoinRequest): Promise<JoinInputs> {
       credentials,
       incomingFiles: () => Promise.resolve(brought),
       writeCredentials: async (settings) => {
+        // Keys from an earlier life of the machine may be unknown to the cluster's other API servers.
+        for (const name of encryptionFiles) rmSync(files.pki(name), { force: true });
         await installKeys(files, settings, keys);
+        if (settings.role !== "store") await installCurrentKeys(files, settings, { keys, credentials });
         for (const line of installWithCheckpoint(files, brought)) say("join", line);
       },
     };
   } finally {
     client.close();
   }
+}
+
+/** The cluster may have got a key since the Secret was uploaded. It starts to use none while this join holds its lock. */
+function installCurrentKeys(
+  files: MachineFiles,
+  settings: MachineSettings,
+  { keys, credentials }: { readonly keys: ClusterKeys; readonly credentials: Credentials },
+): Promise<void> {
+  return withStoreClient({ hosts: otherControlPlanes(files, settings), tls: credentials.store() }, async (store) => {
+    const { entries } = await retrying(() => readPublishedKeys(store));
+    // The entry of a machine that this one replaces has no agent to answer for it.
+    const others = entries.filter(({ name }) => name !== settings.name);
+    await followKeys(store, files, { others, serviceAccountKey: keys["sa.key"] ?? "" });
+  });
 }
 
 /** Returns the files that the cluster's flags name, where this machine lacks them or has other copies. */

@@ -49,10 +49,14 @@ export function newBackupPassphrase(): string {
     .replaceAll(/(.{5})(?=.)/g, "$1-");
 }
 
-/** Creates the missing `encryptionFiles` of a new cluster. */
-export function ensureEncryptionFiles({ pki }: MachineFiles): void {
-  ensureKeyringFile(pki(keyringFileName));
+export function ensureBackupPassphrase({ pki }: MachineFiles): void {
   if (!existsSync(pki(backupPassphraseFile))) writeWhole(pki(backupPassphraseFile), `${newBackupPassphrase()}\n`);
+}
+
+/** Creates the missing `encryptionFiles` of a new cluster. */
+export function ensureEncryptionFiles(files: MachineFiles): void {
+  ensureKeyringFile(files.pki(keyringFileName));
+  ensureBackupPassphrase(files);
 }
 
 /** The content of the machine's file of generated keys, if it has one. */

@@ -36,6 +36,8 @@ export type MachineReport = {
   readonly store?: StoreReport;
   /** Its agent can take part in `keelson upgrade --all`. */
   readonly takesOrders?: true;
+  /** Its release knows the generated keys for Secrets, which a cluster uses once all its machines say so. */
+  readonly encryptsSecrets?: true;
   /** Control planes pass these on, since a store-only machine has no Node. */
   readonly storeMachines?: readonly RelayedReport[];
 };
@@ -69,9 +71,9 @@ export function encodeReport(report: MachineReport): string {
 
 /** Undefined for anything but a report of format 1. Unknown fields are ignored. */
 export function decodeReport(text: string): MachineReport | undefined {
-  const { format, role, address, version, notReady, warnings, problems, store, storeMachines, takesOrders } = fieldsOf(
-    parse(text),
-  );
+  const fields = fieldsOf(parse(text));
+  const { format, role, address, version, notReady, warnings, problems, store, storeMachines } = fields;
+  const { takesOrders, encryptsSecrets } = fields;
   if (format !== 1 || (role !== "control-plane" && role !== "worker" && role !== "store")) return undefined;
   if (typeof address !== "string" || typeof version !== "string") return undefined;
   const member = fieldsOf(store);
@@ -85,6 +87,7 @@ export function decodeReport(text: string): MachineReport | undefined {
     notReady: textsOf(notReady),
     warnings: textsOf(warnings),
     ...(takesOrders === true && { takesOrders }),
+    ...(encryptsSecrets === true && { encryptsSecrets }),
     ...(problems !== undefined && { problems: problemsOf(problems) }),
     ...(storeRole === undefined ? {} : { store: { role: storeRole, voters: textsOf(member["voters"]), ...ofData } }),
     ...(storeMachines !== undefined && { storeMachines: relayedOf(storeMachines) }),

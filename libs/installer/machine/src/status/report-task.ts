@@ -62,6 +62,7 @@ export function publishMachineReport(context: AgentContext): RunningTask {
       warnings,
       problems: problems(),
       takesOrders: true,
+      encryptsSecrets: true,
       ...store,
       ...(await relay?.collect()),
     });

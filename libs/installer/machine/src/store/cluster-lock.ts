@@ -14,7 +14,7 @@ import { isCallFailure, type StoreAccess, storeCall, withQuorum } from "./store-
 
 const { CompareResult, CompareTarget, KV, Lease } = etcdserverpb;
 
-const clusterLockKey = "/keelson/lifecycle-lock";
+export const clusterLockKey = "/keelson/lifecycle-lock";
 const leaseSeconds = 30;
 const renewMs = 5_000;
 /** An election is over within this. */

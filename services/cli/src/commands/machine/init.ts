@@ -11,6 +11,7 @@ import {
   readRequest,
 } from "@keelson/machine";
 import { flagsHelp } from "@keelson/process";
+import { backupAdvice } from "../../backup-advice.ts";
 import type { Command, CommandContext } from "../../command.ts";
 
 const phaseList = initPhases.map(({ name, help }) => `  ${name.padEnd(20)} ${help}`).join("\n");
@@ -47,7 +48,9 @@ ${flagsHelp(initFlags)}`,
     await initCluster(request, phases);
     const join = joinLines(files, request.settings, request.token, request.certificateKey);
     const kubeconfig = files.kubeconfig("admin");
-    context.out(values.json ? `${JSON.stringify({ kubeconfig, join }, null, 2)}\n` : welcome(kubeconfig, join));
+    const backups = backupAdvice(files);
+    if (values.json) context.out(`${JSON.stringify({ kubeconfig, join, backups }, null, 2)}\n`);
+    else context.out(`${welcome(kubeconfig, join)}\n${backups.advice}\n`);
     return 0;
   },
 };

@@ -1,0 +1,11 @@
+// The intervals and limits of the exchange of encryption keys.
+
+/** How often an agent compares its keys with those of the others, and looks for their requests. */
+export const followEveryMs = 2_000;
+/** While keys are changing hands. */
+export const followQuicklyMs = 500;
+/** After a rewrite that the API server refused for some Secrets. */
+export const rewriteRetryMs = 10_000;
+/** A request and its answers vanish after this, whatever becomes of the machine that asked. */
+export const requestLifeSeconds = 60;
+export const answerLimitMs = 30_000;
