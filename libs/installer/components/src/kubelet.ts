@@ -16,6 +16,8 @@ export type KubeletOptions = {
   readonly staticPodsDir?: string;
   /** False where another node on this host shows the control plane and the add-ons as its pods. */
   readonly showsSharedProcesses?: boolean;
+  /** Where no systemd tells it that the node is stopping. */
+  readonly shutdownFile?: string;
   readonly cgroupRoot?: string;
   readonly dns?: { readonly address: string; readonly domain: string };
   readonly clientCaFile?: string;
@@ -44,6 +46,7 @@ export function kubeletSpec(instance: Instance, options: KubeletOptions): Proces
     "pod-manifest-path": options.staticPodsDir,
     "host-processes-file": instance.home.layout.processesFile,
     "show-shared-processes": options.showsSharedProcesses,
+    "shutdown-file": options.shutdownFile,
     "cgroup-root": options.cgroupRoot,
     "cluster-dns": dns?.address,
     "cluster-domain": dns?.domain,

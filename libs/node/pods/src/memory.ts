@@ -62,6 +62,8 @@ export type Verdict = {
   readonly isDisruption?: boolean;
   /** The node is shutting down. A static pod runs again afterwards, so its failure is not reported. */
   readonly isShutdown?: boolean;
+  /** The pod is only stopped until the node starts again, so no failure is reported. */
+  readonly isUntilRestart?: boolean;
 };
 
 export type PostStartState = "running" | "failed";

@@ -10,7 +10,6 @@ import {
   isTerminalPhase,
   isTerminating,
   mirrors,
-  shutdownRejection,
   type Verdict,
 } from "@keelson/pods";
 import type { Informer } from "@keelson/control";
@@ -33,7 +32,8 @@ export class PodManager {
   #static: ReadonlyMap<string, Pod> = new Map();
   readonly #listeners = new Set<() => void>();
   #synced = false;
-  #isShuttingDown = false;
+  /** For new pods, once the node is shutting down. */
+  #rejection: Verdict | undefined;
 
   constructor(world: ManagerWorld, informer: Informer<Pod>) {
     this.#world = world;
@@ -122,8 +122,8 @@ export class PodManager {
   }
 
   /** From now on, pods are rejected because the node is shutting down. */
-  rejectNewPods(): void {
-    this.#isShuttingDown = true;
+  rejectNewPods(verdict: Verdict): void {
+    this.#rejection = verdict;
   }
 
   /** Whether nothing of the pod runs any more, and nothing will. */
@@ -173,7 +173,7 @@ export class PodManager {
     // Static pods bypass admission.
     if (this.#static.has(pod.metadata?.uid ?? "")) return await this.#awaitPredecessor(pod);
     const isOver = isTerminating(pod) || isTerminalPhase(pod.status?.phase);
-    return this.#isShuttingDown && !isOver ? shutdownRejection : await this.#admission.ask(pod);
+    return this.#rejection !== undefined && !isOver ? this.#rejection : await this.#admission.ask(pod);
   }
 
   /** Two versions of a static pod never run together, since they would share its host paths and ports. */

@@ -133,7 +133,8 @@ export class PodWorker implements ExecutorHost {
 
   evict(verdict: Verdict): void {
     if (this.#memory.verdict !== undefined) return;
-    note(this.#world.executor, this, "Warning", verdict.reason, verdict.told ?? verdict.message);
+    if (verdict.isUntilRestart !== true)
+      note(this.#world.executor, this, "Warning", verdict.reason, verdict.told ?? verdict.message);
     this.setMemory(markedFailed(this.#memory, verdict));
     this.wake();
   }
@@ -276,7 +277,9 @@ export class PodWorker implements ExecutorHost {
   }
 
   #report(pod: Pod): void {
-    if (this.#memory.verdict?.isShutdown === true && isStatic(pod)) return;
+    const { verdict } = this.#memory;
+    if (verdict?.isShutdown === true && isStatic(pod)) return;
+    if (verdict?.isUntilRestart === true && !isTerminating(pod)) return;
     const { runtimeName, hostIps } = this.#world;
     const current = this.#current(this.pod);
     const status = podStatus({

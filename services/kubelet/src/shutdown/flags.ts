@@ -19,7 +19,18 @@ export const shutdownFlags = {
     default: [],
     help: "instead of those two, the time for the pods from each priority upwards, e.g. 0=30s,100000=60s",
   },
+  "shutdown-file": {
+    kind: "string",
+    default: undefined,
+    help: "for a node without systemd: if this file exists at SIGTERM, pods are stopped first, and run again at the next start",
+  },
 } as const satisfies FlagSpec;
+
+/** With `--shutdown-file` no host is waiting to power off, so most pods get all of their own grace period. */
+const periodsWithFile: readonly ShutdownPeriod[] = [
+  { priority: 0, seconds: 300 },
+  { priority: criticalPriority, seconds: 60 },
+];
 
 /** Empty if graceful shutdown is off. */
 export function shutdownPeriodsOf(
@@ -35,7 +46,7 @@ export function shutdownPeriodsOf(
   if ([totalMs, criticalMs].some((ms) => ms !== 0 && ms < 1_000))
     problems.push("a shutdown grace period must be 0 or at least 1s");
   if (byPriority.length > 0) return byPriority.map((item) => periodOf(item, problems));
-  if (totalMs === 0) return [];
+  if (totalMs === 0) return values["shutdown-file"] === undefined ? [] : periodsWithFile;
   return [
     { priority: 0, seconds: Math.floor((totalMs - criticalMs) / 1000) },
     { priority: criticalPriority, seconds: Math.floor(criticalMs / 1000) },

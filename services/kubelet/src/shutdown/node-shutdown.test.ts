@@ -38,6 +38,7 @@ async function timeline(state: string, flags: readonly string[]): Promise<readon
   void stopPodsIfHostStops({
     clock,
     manager,
+    disk: { exists: () => Promise.resolve(false) },
     logger: silentTelemetry.logger,
     scope: createScope("test", { clock, onFailure: () => undefined }),
     programs: { run: () => Promise.resolve({ code: 1, stdout: `${state}\n`, stderr: "" }) },
