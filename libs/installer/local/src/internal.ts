@@ -4,3 +4,4 @@ export { prepareDataDirectory } from "./data-directory.ts";
 export { userEncryptionConfigOf } from "./encryption.ts";
 export { missingPackages, whySimulated } from "./needs-of-host.ts";
 export { packageRoot } from "./package-root.ts";
+export { withLocalEncryption } from "./keep-encrypted.ts";
