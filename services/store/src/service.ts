@@ -11,7 +11,7 @@ import type {
   Secrets,
 } from "@keelson/ports";
 import { createEventPublisher } from "@keelson/feeds";
-import { createRpcPeerTransport, describeCluster, meterTransport } from "@keelson/replication";
+import { createRpcPeerTransport, describeCluster, meterTransport, type PeerChannels } from "@keelson/replication";
 import { LiveTls, type Service, type TlsFiles, watchCertificates } from "@keelson/process";
 import { countTotal } from "./member/running-total.ts";
 import { startStoreNode, type StoreNode } from "./member/store-node.ts";
@@ -39,6 +39,7 @@ import { agreeOnLineageId, peerLineageService } from "./member/lineage-id.ts";
 import { backupService } from "./rpc/backup.ts";
 import { clusterService } from "./rpc/cluster.ts";
 import { electionService } from "./rpc/election.ts";
+import { erasureService, peerErasureService } from "./rpc/erasure.ts";
 import { guarded } from "./rpc/guard.ts";
 import { healthService } from "./rpc/health.ts";
 import { historyService } from "./rpc/history.ts";
@@ -93,7 +94,7 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
       }
       const peerAccess = { client: world.rpcClient, tls: peerClientTls, addresses: peers };
       const identity = await recoverIfDue({ ...world, config, identity: claimed, peers: peerAccess });
-      const started = await startMember(world, config, { identity, peerTls, peerClientTls, peers });
+      const { started, peerChannels } = await startMember(world, config, { identity, peerTls, peerClientTls, peers });
       node = started;
       const { scope, transport } = started.options;
       const reaches = (id: bigint): boolean => transport.reaches?.(id) ?? false;
@@ -105,7 +106,11 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
       if (started.isReplica() && config.autoPromote) logger.log("warn", "--auto-promote has no effect on a replica");
       await announced(started.group, config.advertiseClientUrls, scope);
       if (stop.stopped) return;
-      const served = [...services(started, stop, world.secrets), replicaStatusService(started, lag)];
+      const served = [
+        ...services(started, stop, world.secrets),
+        erasureService(started, peerChannels),
+        replicaStatusService(started, lag),
+      ];
       const registrations = guarded(started, withReflection(served, stop), {
         slowMs: config.slowRequestMs,
         timed: config.extensiveMetrics,
@@ -227,7 +232,7 @@ async function startMember(
   world: StoreWorld,
   config: StoreConfig,
   { identity, peerTls, peerClientTls, peers }: MemberParts,
-): Promise<StoreNode> {
+): Promise<{ readonly started: StoreNode; readonly peerChannels: PeerChannels }> {
   const scope = world.scope.child("store");
   const storage = await world.openStorage(`${config.dataDir}/data`);
   const started: { node?: StoreNode } = {};
@@ -243,6 +248,7 @@ async function startMember(
     urlsOf: (peer) => peers.urlsOf(peer),
     registrations: [
       peerLineageService(() => started.node),
+      peerErasureService(() => started.node),
       ...(config.archive === undefined ? [] : archiveTransferService(() => started.node?.archive)),
     ],
   });
@@ -298,7 +304,7 @@ async function startMember(
     onRemoved: world.removed,
   });
   agreeOnLineageId(started.node, transport);
-  return started.node;
+  return { started: started.node, peerChannels: transport };
 }
 
 function authTokens(world: StoreWorld, { authToken }: StoreConfig): AuthTokenKind {

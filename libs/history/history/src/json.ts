@@ -1,5 +1,5 @@
 // Copies of objects with fields set or removed.
-import { fieldAt, type JsonObject, type JsonValue, objectAt } from "@keelson/api";
+import { fieldAt, isJsonObject, type JsonObject, type JsonValue, objectAt } from "@keelson/api";
 
 /** A copy with the field at `path` set, or removed if `value` is undefined. Removing creates no parents. */
 export function withField(object: JsonObject, path: readonly string[], value: JsonValue | undefined): JsonObject {
@@ -17,4 +17,15 @@ export function withoutFields(object: JsonObject, paths: readonly (readonly stri
 /** The names of the fields of all objects, in the order in which they first appear. */
 export function fieldNames(...objects: readonly JsonObject[]): readonly string[] {
   return [...new Set(objects.flatMap((object) => Object.keys(object)))];
+}
+
+/** A copy with each text replaced. Returns `value` itself if no text in it changes. */
+export function mapTexts(value: JsonValue | undefined, replace: (text: string) => string): JsonValue | undefined {
+  if (typeof value === "string") return replace(value);
+  if (!Array.isArray(value) && !isJsonObject(value)) return value;
+  const items: readonly (JsonValue | undefined)[] = Object.values(value);
+  const mapped = items.map((item) => mapTexts(item, replace));
+  if (mapped.every((item, index) => Object.is(item, items[index]))) return value;
+  if (Array.isArray(value)) return mapped as JsonValue;
+  return Object.fromEntries(Object.keys(value).map((name, index) => [name, mapped[index]]));
 }

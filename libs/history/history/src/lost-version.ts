@@ -9,7 +9,7 @@ export type Lost = "erased" | "expired" | "unreadable";
 /** Marks the value with which `forget` overwrites an object's earlier versions. */
 export const forgottenAnnotation = "history.keelson.io/forgotten";
 
-/** The values of the last two are the version's revision, so that two lost versions still differ. */
+/** In a placeholder, each has the version's revision as its value, so that two lost versions still differ. */
 const annotations: Readonly<Record<Lost, string>> = {
   erased: forgottenAnnotation,
   expired: "history.keelson.io/expired",
@@ -37,15 +37,22 @@ function unmarked(object: JsonObject): Lost | undefined {
   return isBare ? "unreadable" : undefined;
 }
 
-export function isForgotten(object: JsonObject | undefined): boolean {
-  return whyLost(object) === "erased";
+/** The `kind` and `apiVersion` of a Secret or a ConfigMap, which alone are well-formed with nothing but a name. */
+export function bareTypeOf(ref: ObjectRef): JsonObject | undefined {
+  const kind = ref.group === "" ? kindsWithPlaceholder.get(ref.resource) : undefined;
+  return kind === undefined ? undefined : { kind, apiVersion: "v1" };
 }
 
-/** Undefined unless `ref` is a Secret or a ConfigMap: only those are well-formed with nothing but a name. */
-export function placeholderOf(ref: ObjectRef, lost: Exclude<Lost, "erased">, revision: number): JsonObject | undefined {
-  const kind = ref.group === "" ? kindsWithPlaceholder.get(ref.resource) : undefined;
-  const metadata = { name: ref.name, namespace: ref.namespace, annotations: { [annotations[lost]]: String(revision) } };
-  return kind === undefined ? undefined : { kind, apiVersion: "v1", metadata };
+/** `type` has the `kind` and the `apiVersion`, as far as they are known. */
+export function placeholderOf(
+  ref: ObjectRef,
+  { lost, revision, type }: { readonly lost: Lost; readonly revision: number; readonly type: JsonObject },
+): JsonObject {
+  const namespace = ref.namespace === "" ? {} : { namespace: ref.namespace };
+  return {
+    ...type,
+    metadata: { name: ref.name, ...namespace, annotations: { [annotations[lost]]: String(revision) } },
+  };
 }
 
 const kindsWithPlaceholder: ReadonlyMap<string, string> = new Map([

@@ -19,7 +19,7 @@ export { History } from "./history.ts";
 export { withField, withoutFields } from "./json.ts";
 export { indexBytesDefault, pageItemsDefault, pageItemsMax } from "./limits.ts";
 export type { Lost } from "./lost-version.ts";
-export { forgottenAnnotation, isForgotten, lostText, placeholderOf, whyLost } from "./lost-version.ts";
+export { bareTypeOf, lostText, placeholderOf, whyLost } from "./lost-version.ts";
 export type { ObjectRef, ResourceRef } from "./object-ref.ts";
 export {
   builtinRef,
@@ -36,8 +36,7 @@ export type { Versions } from "./presentation.ts";
 export { hideSecretValues, isSecret, mapSecretValues, withoutBookkeeping } from "./presentation.ts";
 export type { Blame, BlameLine } from "./queries/blame.ts";
 export { blame, lastVersion } from "./queries/blame.ts";
-export type { Copies, Copy } from "./queries/copies.ts";
-export { findCopies, holdsData } from "./queries/copies.ts";
+export { holdsData } from "./erasure/values.ts";
 export { writtenFormsOf } from "./secret-copies.ts";
 export type { ObjectDiff } from "./queries/diff.ts";
 export { compareStates, diff } from "./queries/diff.ts";

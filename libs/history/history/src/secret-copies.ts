@@ -49,6 +49,11 @@ export function hasFreeMetadata(secret: JsonObject | undefined): boolean {
   return metadataEntries(secret).some(({ name }) => !toolName.test(name));
 }
 
+/** Whether Kubernetes or a common tool defines this label or annotation. */
+export function isToolName(name: string): boolean {
+  return toolName.test(name);
+}
+
 function metadataEntries(secret: JsonObject | undefined): readonly MetadataEntry[] {
   return (["annotations", "labels"] as const).flatMap((part) =>
     Object.entries(objectAt(secret, "metadata", part)).map(([name, value]) => ({ part, name, text: textAt(value) })),

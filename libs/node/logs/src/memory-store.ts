@@ -12,7 +12,7 @@ export class MemoryLogStore implements LogStore {
   }
 
   async append(subject: string, bytes: Uint8Array): Promise<void> {
-    this.messages.push({ sequence: this.#matching("logs").length + 1, subject, bytes });
+    this.messages.push({ sequence: (this.#matching("logs").at(-1)?.sequence ?? 0) + 1, subject, bytes });
   }
 
   async lastSequence(): Promise<number> {
@@ -29,6 +29,11 @@ export class MemoryLogStore implements LogStore {
 
   async last(subject: string): Promise<LogMessage | undefined> {
     return this.#matching(subject).at(-1);
+  }
+
+  async erase(sequence: number): Promise<void> {
+    const index = this.#matching("logs").findIndex((message) => message.sequence === sequence);
+    if (index >= 0) this.messages.splice(index, 1);
   }
 
   #matching(filter: string): readonly LogMessage[] {

@@ -20,3 +20,4 @@ export { answers, LogQuery, type Selection } from "./query.ts";
 export { RateLimit } from "./rate-limit.ts";
 export { type Owners, subjectOf } from "./subjects.ts";
 export { logTimeOf, toLogTime } from "./time.ts";
+export { type ErasedLogs, eraseLogs, findLogs } from "./erase.ts";

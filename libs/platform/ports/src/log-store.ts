@@ -15,6 +15,8 @@ export interface LogStore {
   /** The first matching message at or after `sequence`. */
   next(filter: string, sequence: number): Promise<LogMessage | undefined>;
   last(subject: string): Promise<LogMessage | undefined>;
+  /** Removes a message and overwrites its bytes on the disk. It may be gone already. */
+  erase(sequence: number): Promise<void>;
 }
 
 /** The cluster's log stores. They are independent of each other, and their number can change. */

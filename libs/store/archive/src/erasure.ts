@@ -2,7 +2,7 @@
 // whether a segment needs an erasure is read from the segment itself, wherever it was written.
 import { byteString } from "@keelson/base";
 import type { KeyRange } from "./contract.ts";
-import { hasKey } from "./key-range.ts";
+import { hasKey, isSingleKey } from "./key-range.ts";
 import type { Version, VersionHead } from "./segment/change.ts";
 import type { Edit } from "./segment/edit.ts";
 import type { KeyBlock } from "./segment/frame.ts";
@@ -25,20 +25,18 @@ export function isErasedBy(erasure: Erasure, key: Uint8Array, modRevision: numbe
 
 /** Undefined when the segment has no value left that one of the erasures covers. */
 export async function erasing(segment: SegmentFile, erasures: readonly Erasure[]): Promise<Edit | undefined> {
+  const applying = erasures.filter(({ revision }) => revision > segment.summary.after);
+  const candidates = new Set<KeyBlock>();
+  for (const { range } of applying) for (const block of await segment.blocksOf(range)) candidates.add(block);
+  const dueFor = indexByKey(applying);
   const blocks = new Set<KeyBlock>();
-  const due = new Set<Erasure>();
-  for (const erasure of erasures) {
-    if (erasure.revision <= segment.summary.after) continue;
-    for (const block of await segment.blocksOf(erasure.range)) {
-      const heads = await segment.heads(block);
-      if (!heads.some(({ key, before, after }) => isDue(erasure, key, before) || isDue(erasure, key, after))) continue;
-      blocks.add(block);
-      due.add(erasure);
-    }
+  for (const block of candidates) {
+    const heads = await segment.heads(block);
+    if (heads.some(({ key, before, after }) => dueFor(key, before) ?? dueFor(key, after))) blocks.add(block);
   }
   if (blocks.size === 0) return undefined;
   const erase = (key: Uint8Array, version: Version | undefined): Version | undefined => {
-    const erasure = due.values().find((one) => isDue(one, key, version));
+    const erasure = dueFor(key, version);
     return version && erasure ? { ...version, value: erasure.replace(version.value), isErased: true } : version;
   };
   return {
@@ -52,6 +50,18 @@ export async function erasing(segment: SegmentFile, erasures: readonly Erasure[]
   };
 }
 
-function isDue(erasure: Erasure, key: Uint8Array, version: VersionHead | undefined): boolean {
-  return version !== undefined && !version.isErased && isErasedBy(erasure, key, version.modRevision);
+/** Returns a function that finds an erasure which a version still needs. There can be thousands for single keys. */
+function indexByKey(
+  erasures: readonly Erasure[],
+): (key: Uint8Array, version: VersionHead | undefined) => Erasure | undefined {
+  const ofRanges = erasures.filter(({ range }) => !isSingleKey(range));
+  const ofKeys = Map.groupBy(
+    erasures.filter(({ range }) => isSingleKey(range)),
+    ({ range }) => byteString(range.from),
+  );
+  return (key, version) => {
+    if (version === undefined || version.isErased) return undefined;
+    const covers = (erasure: Erasure): boolean => isErasedBy(erasure, key, version.modRevision);
+    return ofKeys.get(byteString(key))?.find(covers) ?? ofRanges.find(covers);
+  };
 }

@@ -5,6 +5,8 @@ import type { OrderedTable } from "@keelson/ports";
 
 /** This row holds `walPurgedRevision`. The root table is the member's own, so no snapshot changes it. */
 const walPurgedKey = utf8("wal-purged");
+/** Like that row, for the erasures whose values are in no free page of the tables. */
+const tablesPurgedKey = utf8("tables-purged");
 
 /** The state machine's current store, which a snapshot may replace, and its way to write. */
 export interface MaintainedState {
@@ -33,6 +35,17 @@ export class LogMaintenance {
 
   walPurged(revision: number): void {
     this.#state.write(() => this.#state.root().put(walPurgedKey, utf8(String(revision))));
+  }
+
+  /** No free page of the tables has a value of the erasures up to this revision. */
+  get tablesPurgedRevision(): number {
+    if (this.#state.store().valueLog.hasAllValues) return Infinity;
+    const row = this.#state.root().get(tablesPurgedKey);
+    return row === undefined ? 0 : Number(text(row));
+  }
+
+  tablesPurged(revision: number): void {
+    this.#state.write(() => this.#state.root().put(tablesPurgedKey, utf8(String(revision))));
   }
 
   /** Does one step of rewriting files. Returns false if there was nothing to do, or the disk has no room for it. */

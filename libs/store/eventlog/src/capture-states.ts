@@ -12,7 +12,7 @@ export type CaptureEffect =
 
 /** Why the stream cannot be continued. */
 export type StreamProblem =
-  | { readonly kind: "missing" | "foreign" | "content" | "behind" }
+  | { readonly kind: "missing" | "foreign" | "content" | "behind" | "erased" }
   | { readonly kind: "ahead"; readonly last: number };
 
 /** The steps of a resync that wait for the answer to an effect. */

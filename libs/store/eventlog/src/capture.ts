@@ -3,10 +3,11 @@
 // live in one synchronous turn. Errors, timeouts and reconnects all lead to the same resync. Invariants: only
 // acknowledgements of the current epoch count, and during a resync live messages carry a fence that cannot match, so
 // only the backfill appends to the stream. A stream that no store has created, or whose store runs, is never changed.
+// After an erasure the stream is replaced by one that begins later. A purge would leave the values in NATS' files.
 import { backoffMs, equalBytes } from "@keelson/base";
 import type { PublishAck, StreamState } from "@keelson/ports";
 import type { Beacon, Envelope, RevisionRecord } from "@keelson/wire";
-import { decodeEnvelope, encodeEnvelope } from "@keelson/wire";
+import { decodeEnvelope, encodeEnvelope, erasuresResource } from "@keelson/wire";
 import type { CaptureEffect, Mode, ResyncStep, StreamProblem } from "./capture-states.ts";
 import type { EventLogLimits } from "./limits.ts";
 import type { PublisherSource } from "./publisher-source.ts";
@@ -77,6 +78,11 @@ export class Capture {
     return this.#identity?.base;
   }
 
+  /** As far as it is known, no stream of this store has a revision up to this one. */
+  get streamStart(): number {
+    return !this.#enabled || this.blockedBy !== undefined ? Infinity : (this.#identity?.base ?? 0);
+  }
+
   /** Highest revision the stream acknowledged. */
   get acked(): number {
     return this.#acked;
@@ -106,7 +112,8 @@ export class Capture {
 
   /** The expected last sequence that stores a revision at its own sequence. */
   fenceOf(revision: number): number {
-    return this.#identity === undefined ? unmatchableFence : revision - this.#identity.base - 1;
+    const base = this.#identity?.base ?? Infinity;
+    return revision <= base ? unmatchableFence : revision - base - 1;
   }
 
   /** Effects that were not taken yet are dropped, or a later term would replace or purge the stream unconfirmed. */
@@ -153,7 +160,8 @@ export class Capture {
         if (this.#outstanding > 0 && now - this.#progressAt > this.#limits.ackTimeoutMs) {
           this.counts.timeouts++;
           this.resync(now);
-        } else if (mode.kind === "capturing" && now >= this.#probeDueAt) this.#sendProbe(now);
+        } else if (this.streamStart < this.#lastErasure()) this.resync(now);
+        else if (mode.kind === "capturing" && now >= this.#probeDueAt) this.#sendProbe(now);
     }
   }
 
@@ -255,7 +263,7 @@ export class Capture {
     const description = describeStream({
       clusterId: this.#source.clusterId,
       generation: `${this.#term}.${this.#generations}${lineage === undefined ? "" : `@${lineage}`}`,
-      base: this.#firstReadable() - 1,
+      base: Math.max(this.#firstReadable() - 1, this.#lastErasure()),
     });
     const replacing = this.#begin({ kind: "replacing" }, now + 2 * this.#limits.streamCreateMs);
     this.#effects.push({ kind: "replace", request: replacing, remove: mode.problem.kind !== "missing", description });
@@ -293,8 +301,10 @@ export class Capture {
     const isAhead = last > this.#source.appliedRevision();
     const isBehind = last + 1 < this.#firstReadable();
     const isEmpty = state.lastSequence === 0 || state.firstSequence > state.lastSequence;
-    const isUnproven = owner === "unknown" && (isAhead || isBehind || isEmpty);
+    const isErased = identity.base < this.#lastErasure();
+    const isUnproven = owner === "unknown" && (isAhead || isBehind || isEmpty || isErased);
     if (owner === "other" || isUnproven) this.#awaitSilence(identity, now);
+    else if (isErased) this.#confirm({ kind: "erased" }, now);
     else if (isAhead) this.#confirm({ kind: "ahead", last }, now);
     else if (isBehind) this.#confirm({ kind: "behind" }, now);
     else if (isEmpty) this.#adopt(identity, last);
@@ -322,6 +332,11 @@ export class Capture {
     const compacted = this.#source.compactRevision();
     if (compacted < 2) return 2;
     return this.#source.readRevision(compacted) === undefined ? compacted + 1 : compacted;
+  }
+
+  /** The revision of the last erasure; 0 if there was none. */
+  #lastErasure(): number {
+    return this.#source.heads().get(erasuresResource) ?? 0;
   }
 
   /** Replaces another store's stream if that store is gone. */

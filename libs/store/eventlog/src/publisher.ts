@@ -4,7 +4,7 @@
 // Invariants: only applied revisions are published; a message lands in the stream at its own sequence or nowhere.
 import { assert } from "@keelson/base";
 import type { PublishAck, StreamState } from "@keelson/ports";
-import { encodeBeacon, encodeEnvelope, type Envelope } from "@keelson/wire";
+import { encodeBeacon, encodeEnvelope, type Envelope, isErasedValue } from "@keelson/wire";
 import type { CaptureEffect } from "./capture-states.ts";
 import { Capture, unmatchableFence } from "./capture.ts";
 import { type EventLogLimits, eventLogLimits } from "./limits.ts";
@@ -194,7 +194,9 @@ export class EventPublisher {
     const isMulti = outerKeys !== undefined && record.prev.size > 1;
     const tail = isMulti ? multiTail : subjectTail(outerKeys ?? record.events.map((event) => event.key));
     const origin = this.#origin();
-    let reference = isMultiTail(tail) || outerKeys !== undefined;
+    // No follower may take what an erasure has left for an object. Its repair source tells it to start over instead.
+    const isErased = record.events.some(({ value }) => isErasedValue(value));
+    let reference = isMultiTail(tail) || outerKeys !== undefined || isErased;
     let payload = encodeEnvelope({ ...origin, reference, record });
     if (payload.length > connection.maxPayloadBytes - this.#limits.messageOverheadBytes && !reference) {
       reference = true;

@@ -30,7 +30,7 @@ export type {
 } from "./etcd-client/etcd-client.ts";
 export type { StoreGuard, StoreWrite, StoreWriteOptions } from "./etcd-client/writes.ts";
 export { createEtcdClient, prefixRange } from "./etcd-client/etcd-client.ts";
-export type { StoreHistory } from "./etcd-client/store-history.ts";
+export type { KeyErasure, StoreHistory } from "./etcd-client/store-history.ts";
 /** @deprecated Use `StoreHistory`. `HistoryClient` of `@keelson/history` is the client of the history API. */
 export type { StoreHistory as HistoryClient } from "./etcd-client/store-history.ts";
 export type { MemberStatus } from "./etcd-client/member-status.ts";

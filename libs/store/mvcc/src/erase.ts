@@ -1,7 +1,7 @@
-// Overwrites the past values of one key. Their lengths, revisions and state hashes stay as they are, so nothing that
+// Overwrites the past values of one key, or of all keys below a prefix. Their lengths, revisions and state hashes stay as they are, so nothing that
 // refers to them changes, and erasing twice is harmless.
-import { equalBytes } from "@keelson/base";
-import { erasedValue, mvccpb } from "@keelson/wire";
+import { compareBytes, equalBytes, keyAfter, prefixEnd } from "@keelson/base";
+import { erasedValue, erasesPrefix, mvccpb } from "@keelson/wire";
 import { GrowingBytes } from "./growing-bytes.ts";
 import { storedAt } from "./history.ts";
 import { modRevisionOf, valueSpan } from "./key-value-bytes.ts";
@@ -13,6 +13,7 @@ import { StepMeter } from "./steps.ts";
 import type { StoreParts } from "./store-parts.ts";
 
 export interface Erasure {
+  /** One that ends in `/` stands for all keys below it. */
   readonly key: Uint8Array;
   /** The key's value at this revision is kept, and so are later ones. It must be readable. */
   readonly revision: number;
@@ -20,7 +21,27 @@ export interface Erasure {
 }
 
 /** Each step rewrites one segment or some large values, inside a write. Transactions and sweeps may run between steps. */
-export function* eraseSteps({ tables, log, counts }: StoreParts, erasure: Erasure): Generator<void, void> {
+export function* eraseSteps(parts: StoreParts, erasure: Erasure): Generator<void, void> {
+  if (!erasesPrefix(erasure.key)) return yield* eraseKey(parts, erasure);
+  const end = prefixEnd(erasure.key);
+  for (let key = firstKey(parts, erasure.key, end); key !== undefined; key = firstKey(parts, keyAfter(key), end)) {
+    yield* eraseKey(parts, { ...erasure, key });
+    yield;
+  }
+}
+
+/** The first key that exists or has a tombstone. Both tables are read in one step, because a key can move between them. */
+function firstKey({ tables }: StoreParts, from: Uint8Array, end: Uint8Array): Uint8Array | undefined {
+  const firsts = [tables.current, tables.graves].flatMap((table) => [
+    ...table
+      .range(from, end)
+      .take(1)
+      .map(({ key }) => new Uint8Array(key)),
+  ]);
+  return firsts.toSorted(compareBytes)[0];
+}
+
+function* eraseKey({ tables, log, counts }: StoreParts, erasure: Erasure): Generator<void, void> {
   const { key, revision, replacement } = erasure;
   const kept = storedAt({ tables, log, counts, revision, isCurrent: () => false }, key);
   const keptFrom = kept === undefined ? revision : modRevisionOf(kept);

@@ -32,6 +32,8 @@ export interface Layout {
 
 /** The files of the value log, as the state machine sees them. The earlier formats have none, and exchange only dumps. */
 export interface ValueLog {
+  /** False if the values are in the tables, whose free pages keep what was erased until a defragmentation. */
+  readonly hasAllValues: boolean;
   /** The bytes of freed entries that the files still have. */
   readonly freedBytes: number;
   /** The files that a crash has left beside the manifest. */

@@ -1,6 +1,7 @@
 // The objects of one resource and their recent changes. Changes are applied synchronously, so readers see state and
 // history at the same revision. A watcher is a position in the history.
-import { Deque, emptyBytes, equalBytes, OrderedMap } from "@keelson/base";
+import { Deque, emptyBytes, equalBytes, OrderedMap, startsWithBytes } from "@keelson/base";
+import { erasesPrefix } from "@keelson/wire";
 import { historyAgeMs, historyEventsMax, historyEventsMin } from "../limits.ts";
 import type { CachedObject } from "./cached-object.ts";
 import { PodsByNode } from "./pods-by-node.ts";
@@ -126,10 +127,11 @@ export class Collection {
       this.#dropOldest();
   }
 
-  /** Drops the history up to the last change of `key`, so that no watch can replay its earlier values from here. */
+  /** Drops the history up to the last change that an erasure of `key` covers, so that no watch can replay it from here. */
   forget(key: Uint8Array): void {
+    const isCovered = erasesPrefix(key) ? startsWithBytes : equalBytes;
     let last = this.#history.size - 1;
-    while (last >= 0 && !equalBytes(this.#history.at(last).object.key, key)) last--;
+    while (last >= 0 && !isCovered(this.#history.at(last).object.key, key)) last--;
     for (; last >= 0; last--) this.#dropOldest();
   }
 

@@ -2,7 +2,7 @@
 // log it uses the store's watch alone. If the needed history has been compacted, it loads a new snapshot.
 import { AppError, startsWithBytes, utf8 } from "@keelson/base";
 import { createFollower, createStoreRepairSource, type EtcdClient, type Follower, prefixRange } from "@keelson/feeds";
-import type { RevisionRecord } from "@keelson/wire";
+import { isErasedValue, type RevisionRecord } from "@keelson/wire";
 import type { Transformer } from "../encryption/transformer.ts";
 import { storePageKeys } from "../limits.ts";
 import type { ApiserverWorld } from "../world.ts";
@@ -16,6 +16,9 @@ export type FeederParts = {
   /** Caches only the keys that start with this. Not for an encrypted store. */
   readonly prefix?: string;
 };
+
+/** How often a snapshot is read if it has a version that was erased meanwhile. */
+const snapshotAttemptsMax = 3;
 
 /** The range of all keys. */
 const everything: ReturnType<typeof prefixRange> = { from: new Uint8Array([0]), end: new Uint8Array([0]) };
@@ -60,14 +63,17 @@ function within(record: RevisionRecord, prefix: Uint8Array): RevisionRecord {
   return { ...record, events: record.events.filter(({ key }) => startsWithBytes(key, prefix)) };
 }
 
-/** Reads every key at one revision, page by page; starts again when that revision is compacted meanwhile. */
+/** Reads every key at one revision, page by page; starts again when that revision is compacted or a version erased meanwhile. */
 export async function readSnapshot(
   store: EtcdClient,
   prefix?: string,
 ): Promise<{ entries: SnapshotEntry[]; revision: number }> {
-  for (;;) {
+  for (let attempt = 1; ; attempt++) {
     try {
-      return await readPages(store, prefix === undefined ? everything : prefixRange(prefix));
+      const snapshot = await readPages(store, prefix === undefined ? everything : prefixRange(prefix));
+      // Somebody may have written a current value that only looks erased, so this does not repeat for ever.
+      if (attempt >= snapshotAttemptsMax || !snapshot.entries.some(({ value }) => isErasedValue(value)))
+        return snapshot;
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== "store.compacted") throw error;
     }

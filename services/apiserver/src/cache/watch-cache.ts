@@ -1,7 +1,7 @@
 // The API server's copy of the store: every key, at one revision, with recent history per resource. It is fed in
 // order and without gaps by the event log or the store's watch; everything here is synchronous.
-import { text, utf8 } from "@keelson/base";
-import { erasuresPrefix, mvccpb, resourceOfKey } from "@keelson/wire";
+import { text } from "@keelson/base";
+import { erasuresPrefix, erasuresResource, mvccpb, resourceOfKey } from "@keelson/wire";
 import type { RevisionRecord, storepb } from "@keelson/wire";
 import type { Clock, Timer } from "@keelson/ports";
 import { CachedObject } from "./cached-object.ts";
@@ -19,8 +19,6 @@ export type SnapshotEntry = {
 type Waiter = { readonly revision: number; readonly settle: (reached: boolean) => void; readonly timer: Timer };
 
 type RevisionListener = (revision: storepb.StoredRevision | undefined) => void;
-
-const erasuresResource = resourceOfKey(utf8(erasuresPrefix));
 
 export class WatchCache {
   readonly #clock: Clock;

@@ -1,4 +1,4 @@
-// One bounded GET from a kubelet, a component or the metrics database.
+// One bounded request without a body to a kubelet, a component or the metrics database.
 import { AppError, text } from "@keelson/base";
 import type { ClientTls, HttpHeaders } from "@keelson/ports";
 import { metricsResponseBytesMax, metricsTimeoutMs } from "../limits.ts";
@@ -10,6 +10,8 @@ export type FetchWorld = Pick<ApiserverWorld, "clock" | "httpClient">;
 export type Fetch = {
   readonly origin: string;
   readonly target: string;
+  /** Default: GET. */
+  readonly method?: "DELETE";
   readonly headers?: HttpHeaders;
   /** The server runs on this host, and not in the cluster's network. */
   readonly isOnHost?: boolean;
@@ -28,12 +30,12 @@ export async function fetchBytes(world: FetchWorld, fetch: Fetch): Promise<Uint8
 
 /** A whole response of any status. Throws AppError if there is none. */
 export async function fetchResponse(world: FetchWorld, fetch: Fetch): Promise<Fetched> {
-  const { target, headers = {}, timeoutMs = metricsTimeoutMs } = fetch;
+  const { target, method = "GET", headers = {}, timeoutMs = metricsTimeoutMs } = fetch;
   const origin = world.httpClient.origin(fetch.origin, fetch.tls, {
     network: fetch.isOnHost === true ? undefined : "cluster",
   });
   try {
-    const response = await origin.request({ method: "GET", target, headers, timeoutMs });
+    const response = await origin.request({ method, target, headers, timeoutMs });
     const body = await readResponseBody(response, world.clock, {
       bytesMax: metricsResponseBytesMax,
       leftMs: timeoutMs,

@@ -1,12 +1,13 @@
 // The requests of the history API that manage the history itself: tags and erasures.
 import { causeOf } from "../request/request-context.ts";
-import { erase } from "./erase.ts";
+import { erase, type ErasureParts } from "./erasure/erase.ts";
 import type { HistoryRequest } from "./history-request.ts";
-import type { Query } from "./queries.ts";
 import { createTag, deleteTag, listTags } from "./tags.ts";
 
+export type Command = (request: HistoryRequest, parts: ErasureParts) => Promise<object>;
+
 /** By verb and resource. */
-export const commands: ReadonlyMap<string, Query> = new Map<string, Query>([
+export const commands: ReadonlyMap<string, Command> = new Map<string, Command>([
   ["list tags", getTags],
   ["create tags", addTag],
   ["delete tags", removeTag],
@@ -22,7 +23,13 @@ async function addTag(request: HistoryRequest): Promise<object> {
   const { store, context, reader } = request;
   const revision = await request.revision(request.text("at") || "now");
   const atMs = reader.index.backward(revision).next().value?.timeMs ?? 0;
-  const tag = { name: request.text("name"), revision, atMs, user: context.user.name };
+  const tag = {
+    name: request.text("name"),
+    revision,
+    atMs,
+    user: context.user.name,
+    keepsSecrets: request.flag("keepSecrets"),
+  };
   await createTag(store, tag, causeOf(context));
   return tag;
 }

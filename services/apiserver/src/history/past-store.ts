@@ -1,9 +1,10 @@
-// Reads the store at any revision that it or its archive keeps. Values are decrypted, and a placeholder stands for a
-// Secret or ConfigMap whose contents are lost.
+// Reads the store at any revision that it or its archive keeps. Values are decrypted, and a placeholder stands for an
+// erased version, and for a Secret or ConfigMap whose contents are lost.
+import { decodeStored, type JsonObject } from "@keelson/api";
 import { AppError, startsWithBytes, text, utf8 } from "@keelson/base";
 import type { EtcdClient, StoreHistory, StoreEntry, StoreRange, StoreRangeOptions } from "@keelson/feeds";
-import { type HistorySource, placeholderOf, refOfKey, type Scanned } from "@keelson/history";
-import { mvccpb, type storepb } from "@keelson/wire";
+import { bareTypeOf, type HistorySource, placeholderOf, refOfKey, type Scanned, whyLost } from "@keelson/history";
+import { isErasedValue, mvccpb, type storepb } from "@keelson/wire";
 import { decryptEntry, decryptEvent } from "../encryption/encrypted-store.ts";
 import { encryptedPrefix } from "../encryption/provider.ts";
 import type { Transformer } from "../encryption/transformer.ts";
@@ -86,9 +87,21 @@ export function historyClientOf({ history }: EtcdClient): StoreHistory {
 
 /** The archive empties an expired value. One that is still encrypted has lost its key. */
 function orPlaceholder<Entry extends StoreEntry>(entry: Entry): Entry {
-  const { key, value, modRevision } = entry;
-  if (value.length > 0 && !startsWithBytes(value, encryptedPrefix)) return entry;
+  const { key, value, modRevision: revision } = entry;
+  const isErased = isErasedValue(value);
+  if (!isErased && value.length > 0 && !startsWithBytes(value, encryptedPrefix)) return entry;
   const ref = refOfKey(text(key));
-  const placeholder = ref && placeholderOf(ref, value.length === 0 ? "expired" : "unreadable", modRevision);
-  return placeholder === undefined ? entry : { ...entry, value: utf8(JSON.stringify(placeholder)) };
+  if (ref === undefined) return entry;
+  const replacement = isErased ? replacementIn(value) : undefined;
+  const type =
+    replacement === undefined ? bareTypeOf(ref) : { kind: replacement["kind"], apiVersion: replacement["apiVersion"] };
+  if (type === undefined) return entry;
+  const lost = isErased ? (whyLost(replacement) ?? "erased") : value.length === 0 ? "expired" : "unreadable";
+  return { ...entry, value: utf8(JSON.stringify(placeholderOf(ref, { lost, revision, type }))) };
+}
+
+/** Empty if the erased value was too short for it. */
+function replacementIn(erased: Uint8Array): JsonObject {
+  const stored = decodeStored(erased);
+  return stored.ok ? stored.object : {};
 }

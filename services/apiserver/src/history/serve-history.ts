@@ -7,14 +7,15 @@ import type { RequestInfo } from "@keelson/rest";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { readScrapeTargets, readUsage, type UsageParts } from "../usage/serve-usage.ts";
-import { commands } from "./commands.ts";
+import { type Command, commands } from "./commands.ts";
+import type { ErasureParts } from "./erasure/erase.ts";
 import { badParameter, HistoryRequest } from "./history-request.ts";
-import { queries, type Query } from "./queries.ts";
+import { queries } from "./queries.ts";
 import { readRetention } from "./retention.ts";
 import { watchChanges, type WatchChangesParts } from "./watch-changes.ts";
 import { feedParameters, watchFeed } from "./watch-feed.ts";
 
-export type HistoryParts = WatchChangesParts & UsageParts;
+export type HistoryParts = WatchChangesParts & UsageParts & ErasureParts;
 
 export function isHistoryRequest({ group }: RequestInfo): boolean {
   return group === "history.keelson.io";
@@ -37,7 +38,7 @@ const statuses: ReadonlyMap<string, readonly [number, StatusReason]> = new Map([
 export const historyParameters: ReadonlySet<string> = new Set([
   ...["object", "namespace", "field", "labelSelector", "by", "text", "said", "name", "revision"],
   ...["since", "until", "at", "to", "start", "limit", "continue", "watch", "timeout"],
-  ...["all", "patch", "reverse", "showSecrets", "deleteData"],
+  ...["all", "patch", "reverse", "showSecrets", "deleteData", "dryRun", "keepSecrets"],
 ]);
 
 const watchParameters: ReadonlySet<string> = new Set([...historyParameters, "lineage"]);
@@ -66,10 +67,10 @@ export async function serveHistory(parts: HistoryParts, context: RequestContext)
   }
 }
 
-function routeOf(query: Query): Route {
+function routeOf(query: Command): Route {
   return async (parts, context) => {
     checkParameters(context);
-    return answerOf(await query(await HistoryRequest.open(parts, context)), context.info);
+    return answerOf(await query(await HistoryRequest.open(parts, context), parts), context.info);
   };
 }
 

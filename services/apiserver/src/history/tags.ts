@@ -3,11 +3,18 @@ import { AppError, text, utf8 } from "@keelson/base";
 import { type EtcdClient, prefixRange, type StoreEntry, type WriteCause } from "@keelson/feeds";
 import { isTagName } from "@keelson/history";
 import { decodeStored, textAt } from "@keelson/api";
-import { heldRevision, holdsPrefix } from "@keelson/wire";
+import { heldRevision, holdsPrefix, holdsSecrets } from "@keelson/wire";
 import { tagsMax } from "../limits.ts";
 import { historyClientOf } from "./past-store.ts";
 
-export type Tag = { readonly name: string; readonly revision: number; readonly atMs: number; readonly user: string };
+export type Tag = {
+  readonly name: string;
+  readonly revision: number;
+  readonly atMs: number;
+  readonly user: string;
+  /** Whether it also keeps the later values of Secrets. A tag of release 0.8 or earlier does not. */
+  readonly keepsSecrets: boolean;
+};
 
 export async function listTags(store: EtcdClient): Promise<readonly Tag[]> {
   const { from, end } = prefixRange(holdsPrefix);
@@ -40,5 +47,11 @@ function tagIn({ key, value }: StoreEntry): Tag | undefined {
   const [stored, revision] = [decodeStored(value), heldRevision(text(value))];
   if (!stored.ok || revision === undefined) return undefined;
   const name = text(key).slice(holdsPrefix.length);
-  return { name, revision, atMs: Number(textAt(stored.object, "atMs")), user: textAt(stored.object, "user") };
+  return {
+    name,
+    revision,
+    atMs: Number(textAt(stored.object, "atMs")),
+    user: textAt(stored.object, "user"),
+    keepsSecrets: holdsSecrets(text(value)),
+  };
 }

@@ -9,7 +9,7 @@ import type {
   StoreWrite,
   StoreWriteOptions,
 } from "@keelson/feeds";
-import type { mvccpb, RevisionRecord } from "@keelson/wire";
+import { erasedValue, erasesPrefix, erasuresPrefix, type mvccpb, type RevisionRecord } from "@keelson/wire";
 import type { OtherKeys } from "../storage/transaction.ts";
 
 /** `entry` is undefined for a deletion. */
@@ -27,7 +27,6 @@ export type MemoryStore = EtcdClient & {
 
 /** The revision of the first change. */
 const firstRevision = 2;
-const space = 0x20;
 
 export function createMemoryStore(onChange: (record: RevisionRecord) => void): MemoryStore {
   let revision = 1;
@@ -204,11 +203,19 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
           .toSorted((a, b) => a - b)
           .flatMap((at) => (isKept(at, archived) ? (log[at - firstRevision] ?? []) : []))
           .map((item) => ({ ...item, cause: encodeCause(item.cause) })),
-      erase: async (key, replacement) => {
-        const kept = current(utf8(key));
-        for (const { entry } of versions.get(key) ?? [])
-          if (entry !== undefined && entry !== kept) entry.value.fill(space).set(replacement);
+      erase: async (erasures) => {
+        for (const { key, replacement } of erasures) {
+          const keys = erasesPrefix(utf8(key)) ? [...versions.keys()].filter((one) => one.startsWith(key)) : [key];
+          for (const erased of keys) {
+            const kept = current(utf8(erased));
+            for (const { entry } of versions.get(erased) ?? [])
+              if (entry !== undefined && entry !== kept) entry.value.set(erasedValue(entry.value.length, replacement));
+          }
+        }
+        causes.push(undefined);
+        return commit(erasures.map(({ key, replacement }) => ({ key: erasuresPrefix + key, value: replacement })));
       },
+      pendingErasure: async () => [],
       createPlain: async (key, value, cause) => write(key, { value, expected: 0, how: { cause } }).ok,
     },
     range,

@@ -106,7 +106,7 @@ export const readOnlyMethods = {
     renewLease: readOnly,
     rotation: readOnly,
   },
-  history: { erase: readOnly, createPlain: readOnly },
+  history: { erase: readOnly, pendingErasure: readOnly, createPlain: readOnly },
 } as const;
 
 function readOnly(): never {

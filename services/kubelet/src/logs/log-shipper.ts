@@ -69,6 +69,12 @@ export class LogShipper {
     }
   }
 
+  /** Drops the lines of these pods that have been read and not delivered. Each name is `NAMESPACE/NAME`. */
+  discard(names: readonly string[]): void {
+    for (const tail of this.#tails.values())
+      if (names.includes(`${tail.run.namespace}/${tail.run.pod}`)) tail.held = [];
+  }
+
   async run(scope: Scope): Promise<void> {
     this.#checkpoints = await loadCheckpoints(this.#options.disk, this.#checkpointPath);
     let failures = 0;

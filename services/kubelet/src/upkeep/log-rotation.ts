@@ -37,8 +37,9 @@ export async function rotateLogs(options: LogRotationOptions, scope: Scope): Pro
   }
 }
 
-async function rotate(
-  { clock, files, filesMax, logger, runtime, sizeBytesMax }: LogRotationOptions,
+/** Rotates the log of the running container `id` if it has grown too large. */
+export async function rotate(
+  { clock, files, filesMax, logger, runtime, sizeBytesMax }: Omit<LogRotationOptions, "pods" | "logRoot">,
   { id, path }: { readonly id: string; readonly path: string },
 ): Promise<void> {
   const size = (await files.look(path))?.sizeBytes;

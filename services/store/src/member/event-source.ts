@@ -10,6 +10,8 @@ import { publishedStepsMax } from "./limits.ts";
 export type MemberEventSource = EventSource & {
   /** What the publisher finds wrong with the event log. */
   problems(): readonly string[];
+  /** The event log's stream has no revision up to this one; Infinity without a stream. Only the leader knows it. */
+  streamStart(): number;
 };
 
 /** `onApplied` registers a callback that runs after each applied batch. */
@@ -18,7 +20,12 @@ export function createEventSource(
   onApplied: (callback: () => void) => void,
 ): MemberEventSource {
   let readProblems = (): readonly string[] => [];
+  let readStreamStart = (): number => Infinity;
   return {
+    streamStart: () => readStreamStart(),
+    showStreamStart: (read) => {
+      readStreamStart = read;
+    },
     problems: () => readProblems(),
     showProblems: (read) => {
       readProblems = read;

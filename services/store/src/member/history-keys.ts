@@ -3,22 +3,29 @@ import { prefixEnd, text, utf8 } from "@keelson/base";
 import type { StoreState } from "@keelson/etcd";
 import type { Erasure } from "@keelson/mvcc";
 import type { Scope } from "@keelson/ports";
-import { erasuresPrefix, etcdserverpb, heldRevision, holdsPrefix, mvccpb, resourceOfKey } from "@keelson/wire";
+import type { Turns } from "@keelson/process/internal";
+import { erasesPrefix, erasuresPrefix, erasuresResource, etcdserverpb, mvccpb } from "@keelson/wire";
+import { heldRevision, holdsPrefix, holdsSecrets } from "@keelson/wire";
 import { sweepPauseMs } from "./limits.ts";
 
 /** The revisions that holds name, ascending. */
 export function heldRevisions(state: Pick<StoreState, "range">): number[] {
-  return keysBelow(state, holdsPrefix)
-    .flatMap(({ value }) => heldRevision(text(value)) ?? [])
-    .sort((a, b) => a - b);
+  return revisionsOf(keysBelow(state, holdsPrefix));
+}
+
+/** Those of the holds that also keep the values of secrets. */
+export function revisionsHeldWithSecrets(state: Pick<StoreState, "range">): number[] {
+  return revisionsOf(keysBelow(state, holdsPrefix).filter(({ value }) => holdsSecrets(text(value))));
+}
+
+function revisionsOf(holds: readonly mvccpb.KeyValue[]): number[] {
+  return holds.flatMap(({ value }) => heldRevision(text(value)) ?? []).sort((a, b) => a - b);
 }
 
 /** The lowest revision that a hold keeps readable; Infinity if there is none. */
 export function lowestHold(state: Pick<StoreState, "range" | "compactedRevision">): number {
   return heldRevisions(state).find((revision) => revision >= state.compactedRevision) ?? Infinity;
 }
-
-const erasuresResource = resourceOfKey(utf8(erasuresPrefix));
 
 /** The revision of the last change of an erasure key; 0 if there was none. */
 export function erasuresHead(state: Pick<StoreState, "heads">): number {
@@ -39,13 +46,21 @@ type ErasingState = Pick<StoreState, "range" | "heads" | "retainedRevision" | "e
 export class EraseLoop {
   readonly #state: ErasingState;
   readonly #scope: Scope;
-  /** Erasures up to this revision are done. */
+  readonly #turns: Turns;
+  /** Erasures up to this revision are done, or under way. */
   #done = 0;
+  #finished = 0;
   #isRunning = false;
 
-  constructor(state: ErasingState, scope: Scope) {
+  constructor(state: ErasingState, { scope, turns }: { readonly scope: Scope; readonly turns: Turns }) {
     this.#state = state;
     this.#scope = scope;
+    this.#turns = turns;
+  }
+
+  /** No value of the erasures up to this revision can be read from the database. Its files may still have some. */
+  get finishedRevision(): number {
+    return this.#finished;
   }
 
   /** Call it after each applied batch. */
@@ -59,7 +74,10 @@ export class EraseLoop {
       await scope.sleep(sweepPauseMs);
       if (!scope.stopped) await this.#erase(after, scope);
       // A snapshot that has replaced the state meanwhile has reset `#done`, and its erasures are still to come.
-      if (!scope.stopped && this.#done === head) this.#state.logMaintenance.purgeErased(head);
+      if (!scope.stopped && this.#done === head) {
+        this.#state.logMaintenance.purgeErased(head);
+        this.#finished = head;
+      }
       this.#isRunning = false;
       if (!scope.stopped) this.poke();
     });
@@ -68,6 +86,7 @@ export class EraseLoop {
   /** Call it after loading a snapshot, whose sender may not have finished its erasures. */
   restart(): void {
     this.#done = 0;
+    this.#finished = 0;
     this.poke();
   }
 
@@ -75,9 +94,12 @@ export class EraseLoop {
     for (const erasure of listErasures(this.#state)) {
       if (erasure.revision <= after || erasure.revision < this.#state.retainedRevision) continue;
       for (const _ of this.#state.erase(erasure)) {
-        await scope.sleep(sweepPauseMs);
+        await this.#turns.next();
         if (scope.stopped) return;
+        if (erasure.revision < this.#state.retainedRevision) break; // the sweep has deleted the rest
       }
+      // Release 0.8 ignores the erasure of a prefix, and yet records the files as purged.
+      if (erasesPrefix(erasure.key)) this.#state.logMaintenance.purge();
     }
   }
 }

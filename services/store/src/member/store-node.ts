@@ -44,6 +44,7 @@ import { loopErrors, toRpcError } from "./store-errors.ts";
 import { registerStoreMetrics } from "./store-metrics.ts";
 import { EraseLoop } from "./history-keys.ts";
 import { SweepLoop } from "./sweep-loop.ts";
+import { runTablePurgeLoop } from "./table-purge-loop.ts";
 import { runWalPurgeLoop } from "./wal-purge-loop.ts";
 import { WatchHub } from "./watch-hub.ts";
 
@@ -93,6 +94,7 @@ export interface StoreNode {
   readonly barrier: ReadBarrier;
   readonly renewals: LeaseRenewals;
   readonly sweep: SweepLoop;
+  readonly erasures: EraseLoop;
   /** Undefined when compacted revisions are not kept. */
   readonly archive: MemberArchive | undefined;
   readonly leaderWatch: LeaderWatch;
@@ -131,9 +133,9 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   const time = new ClusterClock({ monoMs: () => clock.monoMs(), appliedMs: () => state.clusterTimeMs });
   const proposer = new Proposer({ group: () => group, metrics, maxRequestBytes: options.maxRequestBytes, timeoutMs });
   const sweep = new SweepLoop({ state, storage, scope, clock, metrics });
-  const erasures = new EraseLoop(state, scope);
   const admission = new Admission({ clock, metrics });
   const { turns } = admission;
+  const erasures = new EraseLoop(state, { scope, turns });
   const archive =
     options.archive &&
     new MemberArchive({
@@ -235,6 +237,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     proposer,
     barrier,
     sweep,
+    erasures,
     archive,
     headers,
     tokens,
@@ -278,6 +281,7 @@ async function startBackgroundWork(node: StoreNode): Promise<void> {
   if (policy !== undefined)
     runAutoCompaction({ ...options, logger, state, leads, proposer, policy, hasArchive: archive !== undefined });
   runWalPurgeLoop(node);
+  runTablePurgeLoop(node);
   if (archive === undefined) return;
   options.scope.onStop(registerArchiveMetrics(metrics, archive));
   const peers = { status: () => group.status(), connect: (id: bigint) => options.archive?.peers.connect(id) };

@@ -18,7 +18,7 @@ test("every RPC has a policy, and an unknown one has none", () => {
 });
 
 test("the history, which shows every key, is for root", () => {
-  expect(Object.values(storepb.History).map(({ path }) => policyOf(path)?.kind)).toEqual(Array(4).fill("root"));
+  expect(Object.values(storepb.History).map(({ path }) => policyOf(path)?.kind)).toEqual(Array(5).fill("root"));
 });
 
 test("only root adds a replica, which gets every key", () => {

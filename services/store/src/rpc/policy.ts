@@ -67,6 +67,7 @@ fixed(root, Cluster.MemberAdd, Cluster.MemberRemove, Cluster.MemberUpdate, Clust
 fixed(root, Maintenance.Defragment, Maintenance.Hash, Maintenance.HashKV, Maintenance.Snapshot);
 fixed(root, Maintenance.MoveLeader, Maintenance.Downgrade);
 fixed(root, storepb.History.Revisions, storepb.History.Scan, storepb.History.Range, storepb.History.Status);
+fixed(root, storepb.History.Erasure);
 fixed(root, Auth.AuthEnable, Auth.AuthDisable, Auth.UserAdd, Auth.UserList, Auth.UserDelete, Auth.UserChangePassword);
 fixed(root, Auth.UserGrantRole, Auth.UserRevokeRole, Auth.RoleAdd, Auth.RoleList, Auth.RoleDelete);
 fixed(root, Auth.RoleGrantPermission, Auth.RoleRevokePermission);

@@ -2,7 +2,8 @@
 // others follow; a local cluster has one file for all its API servers.
 import { AppError, must, unreachable, utf8 } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
-import type { EtcdClient } from "@keelson/feeds";
+import { type EtcdClient, prefixRange } from "@keelson/feeds";
+import { backupInventoriesPrefix, inventoryIn, removalOf, rolloutCopyName } from "@keelson/wire";
 import { addToKeyringFile, type Keyring, readKeyring, withNewestKeyActive, withNewKey } from "./keyring.ts";
 import { describeUnfinished, type EncryptionFacts, holderOf, nextStep } from "./next-step.ts";
 import { type ProgressStore, readProgress, updateProgress } from "./progress.ts";
@@ -82,7 +83,11 @@ async function rewriteAndErase(
   if (erases) {
     const cause = { actor: "system:apiserver", why: "Secrets are encrypted now", at: Date.now() };
     const erasure = { key: secretsPrefix, replacement: utf8(JSON.stringify(expiredSecret)) };
-    await must(store.history, "an installer's store keeps a history").erase(erasure.key, erasure.replacement, cause);
+    // The snapshot that the upgrade took first has the Secrets in plain text too.
+    const { from, end } = prefixRange(backupInventoriesPrefix);
+    const copies = (await store.range(from, end)).entries.flatMap((entry) => inventoryIn(entry).safetyCopies);
+    const removals = copies.filter(({ path }) => path.endsWith(`/${rolloutCopyName}`)).map(removalOf);
+    await must(store.history, "an installer's store keeps a history").erase([erasure, ...removals], cause);
   }
   await updateProgress(store, { rewrittenWith: keyring.active, hasPlainCopies: undefined, failure: undefined });
   return "done";

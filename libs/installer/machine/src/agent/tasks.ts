@@ -4,6 +4,7 @@ import { keepClusterAccess } from "../access/cluster-access.ts";
 import { keepNetworkCredentials } from "../access/network-credentials.ts";
 import { reportBackupPlace } from "../backup/backup-place-task.ts";
 import { encryptPreviousStores, runContinuousBackup, runScheduledBackups } from "../backup/backup-task.ts";
+import { keepBackupInventory } from "../backup/inventory-task.ts";
 import { keepDnsScaled } from "../dns/dns-task.ts";
 import { keepSecretsEncrypted } from "../encryption/encryption-task.ts";
 import { reportKubeletConfig } from "../flag-files/kubelet-config.ts";
@@ -72,6 +73,7 @@ const nodeTasks: readonly AgentTask[] = [
   runContinuousBackup,
   reportBackupPlace,
   encryptPreviousStores,
+  keepBackupInventory,
   applyManifests,
   keepDnsScaled,
   keepImages,

@@ -111,6 +111,14 @@ class NatsLogStore implements LogStore {
     return this.#get({ last_by_subj: subject });
   }
 
+  /** A purge would be faster, but leaves the bytes in the stream's files. */
+  async erase(sequence: number): Promise<void> {
+    await this.#prepare();
+    const reply = await this.#manage("MSG.DELETE", { seq: sequence, no_erase: false });
+    // The error for a message that has just expired differs between releases of NATS.
+    if (reply.error !== undefined && (await this.#get({ seq: sequence })) !== undefined) this.#checked(reply);
+  }
+
   async #get(request: object): Promise<LogMessage | undefined> {
     await this.#prepare();
     const { headers: got, data } = await this.#request(`$JS.API.DIRECT.GET.${stream}`, utf8(JSON.stringify(request)));

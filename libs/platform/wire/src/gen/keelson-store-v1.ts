@@ -1609,6 +1609,154 @@ export const RevisionSpan = {
 };
 
 
+export type ErasureRequest = {
+  readonly revision: number;
+};
+
+export const ErasureRequest = {
+  write(m: Init<ErasureRequest>, w: ByteWriter): void {
+    if (m.revision !== undefined && m.revision !== 0) {
+      w.uint32(8);
+      w.int64(m.revision);
+    }
+  },
+  encode(message: Init<ErasureRequest>): Uint8Array {
+    const w = new ByteWriter();
+    ErasureRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ErasureRequest {
+    let revision: number = 0;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          revision = r.int64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { revision };
+  },
+  decode(bytes: Uint8Array): ErasureRequest {
+    return ErasureRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ErasureResponse = {
+  readonly pending: readonly PendingErasure[];
+  readonly hasLeader: boolean;
+};
+
+export const ErasureResponse = {
+  write(m: Init<ErasureResponse>, w: ByteWriter): void {
+    if (m.pending !== undefined) {
+      for (const item of m.pending) {
+        w.uint32(10);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        PendingErasure.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+    if (m.hasLeader === true) {
+      w.uint32(16);
+      w.bool(m.hasLeader);
+    }
+  },
+  encode(message: Init<ErasureResponse>): Uint8Array {
+    const w = new ByteWriter();
+    ErasureResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ErasureResponse {
+    let pending: PendingErasure[] = [];
+    let hasLeader: boolean = false;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          pending.push(PendingErasure.read(r.nested()));
+          break;
+        }
+        case 16: {
+          hasLeader = r.bool();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { pending, hasLeader };
+  },
+  decode(bytes: Uint8Array): ErasureResponse {
+    return ErasureResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type PendingErasure = {
+  readonly place: string;
+  readonly reason: string;
+  readonly isStuck: boolean;
+};
+
+export const PendingErasure = {
+  write(m: Init<PendingErasure>, w: ByteWriter): void {
+    if (m.place !== undefined && m.place !== "") {
+      w.uint32(10);
+      w.string(m.place);
+    }
+    if (m.reason !== undefined && m.reason !== "") {
+      w.uint32(18);
+      w.string(m.reason);
+    }
+    if (m.isStuck === true) {
+      w.uint32(24);
+      w.bool(m.isStuck);
+    }
+  },
+  encode(message: Init<PendingErasure>): Uint8Array {
+    const w = new ByteWriter();
+    PendingErasure.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): PendingErasure {
+    let place: string = "";
+    let reason: string = "";
+    let isStuck: boolean = false;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          place = r.string();
+          break;
+        }
+        case 18: {
+          reason = r.string();
+          break;
+        }
+        case 24: {
+          isStuck = r.bool();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { place, reason, isStuck };
+  },
+  decode(bytes: Uint8Array): PendingErasure {
+    return PendingErasure.read(new ByteReader(bytes));
+  },
+};
+
+
 export type AddReplicaRequest = {
   readonly peerUrls: readonly string[];
 };
@@ -4527,6 +4675,15 @@ export const History = {
     encodeResponse: HistoryStatusResponse.encode,
     decodeResponse: HistoryStatusResponse.decode,
   } satisfies RpcMethod<HistoryStatusRequest, HistoryStatusResponse> as RpcMethod<HistoryStatusRequest, HistoryStatusResponse>,
+  Erasure: {
+    path: "/keelson.store.v1.History/Erasure",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: ErasureRequest.encode,
+    decodeRequest: ErasureRequest.decode,
+    encodeResponse: ErasureResponse.encode,
+    decodeResponse: ErasureResponse.decode,
+  } satisfies RpcMethod<ErasureRequest, ErasureResponse> as RpcMethod<ErasureRequest, ErasureResponse>,
 };
 
 

@@ -1,5 +1,5 @@
 // The store's history beyond the etcd API: causes of revisions, holds and erasures. Only Keelson's store serves it.
-import { AppError, keyAfter, utf8 } from "@keelson/base";
+import { AppError, keyAfter, must, utf8 } from "@keelson/base";
 import { rpcStatus } from "@keelson/ports";
 import { erasuresPrefix, etcdserverpb, storepb } from "@keelson/wire";
 import { causeMetadata, encodeCause, type WriteCause } from "../cause.ts";
@@ -9,6 +9,9 @@ import type { StoreEntry, StoreRange, StoreRangeOptions } from "./etcd-client.ts
 
 /** With `archived`, a read continues beyond the compacted revision. A store without an archive ignores it. */
 export type HistoryReadOptions = { readonly archived?: boolean };
+
+/** A key that ends in `/` stands for all keys below it. Members of release 0.8 and earlier ignore such an erasure. */
+export type KeyErasure = { readonly key: string; readonly replacement: Uint8Array };
 
 /** `scan` and `revisions` throw AppError `store.no-history` if the store does not serve them. */
 export interface StoreHistory {
@@ -29,8 +32,10 @@ export interface StoreHistory {
   range?(from: Uint8Array, end: Uint8Array, options: StoreRangeOptions): Promise<StoreRange>;
   /** How far back one member's history reaches; undefined if its release does not say. */
   status?(): Promise<storepb.HistoryStatusResponse | undefined>;
-  /** Makes the store overwrite the earlier values of `key` with `replacement`. */
-  erase(key: string, replacement: Uint8Array, cause: WriteCause): Promise<void>;
+  /** Makes every member overwrite the earlier values of these keys. Resolves with the revision of the last erasure. */
+  erase(erasures: readonly KeyErasure[], cause: WriteCause): Promise<number>;
+  /** The places that may still have a value of the erasures up to this revision. */
+  pendingErasure(revision: number): Promise<readonly storepb.PendingErasure[]>;
   /** Writes a value that is never encrypted, because the store reads it. False if the key exists. */
   createPlain(key: string, value: Uint8Array, cause: WriteCause): Promise<boolean>;
 }
@@ -38,6 +43,8 @@ export interface StoreHistory {
 /** The store's limit, and a size that keeps a response small. */
 const revisionsPerRequest = 64;
 const bytesPerResponse = 2 * 1024 * 1024;
+/** The default of --max-txn-ops. */
+const erasuresPerRequest = 128;
 
 export function createStoreHistory(endpoints: Endpoints, createPlain: StoreHistory["createPlain"]): StoreHistory {
   return {
@@ -59,12 +66,25 @@ export function createStoreHistory(endpoints: Endpoints, createPlain: StoreHisto
       }
       return found;
     },
-    erase: async (key, value, cause) => {
-      const request = { key: utf8(erasuresPrefix + key), value };
+    erase: async (erasures, cause) => {
       const metadata = { [causeMetadata]: encodeCause(cause) };
-      await endpoints.call((channel, { timeoutMs }) =>
-        channel.unary(etcdserverpb.KV.Put, request, { timeoutMs, metadata }),
-      );
+      let revision = 0;
+      for (let next = 0; next < erasures.length; next += erasuresPerRequest) {
+        const success = erasures
+          .slice(next, next + erasuresPerRequest)
+          .map(({ key, replacement }) => ({ requestPut: { key: utf8(erasuresPrefix + key), value: replacement } }));
+        // Erasing twice is harmless, so a request whose response is lost can be repeated.
+        const { header } = await endpoints.call((channel, { timeoutMs }) =>
+          channel.unary(etcdserverpb.KV.Txn, { success }, { timeoutMs, metadata }),
+        );
+        revision = must(header, "a response has a header").revision;
+      }
+      return revision;
+    },
+    pendingErasure: async (revision) => {
+      const answer = await endpoints.unary(storepb.History.Erasure, { revision }).catch(requireUnimplemented);
+      const reason = "a member runs an earlier release, which cannot confirm an erasure";
+      return answer?.pending ?? [{ place: "the store", reason, isStuck: true }];
     },
   };
 }

@@ -28,6 +28,8 @@ export interface EventSource extends PublisherSource {
   confirmedLeader(): Promise<boolean>;
   /** Lets the member's status show what is wrong with the event log. */
   showProblems?(read: () => readonly string[]): void;
+  /** Lets the member say whether the stream has erased values: it has no revision up to the one that `read` returns. */
+  showStreamStart?(read: () => number): void;
 }
 
 /** Where a reader's revisions come from at the moment. */

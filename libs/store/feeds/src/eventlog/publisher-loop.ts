@@ -95,6 +95,7 @@ class PublisherLoop {
     });
     const problems = (): string[] => [bus.problem ?? [], this.#captureProblem() ?? []].flat();
     source.showProblems?.(problems);
+    source.showStreamStart?.(() => this.#machine.capture.streamStart);
     measureProblems(options.telemetry.metrics, problems);
     this.#measure();
     this.#turn();

@@ -3,7 +3,7 @@
 // term of the entry.
 import { AppError } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
-import { etcdserverpb, mvccpb, type RevisionEvent, type RevisionRecord, storepb } from "@keelson/wire";
+import { etcdserverpb, isErasedValue, mvccpb, type RevisionEvent, type RevisionRecord, storepb } from "@keelson/wire";
 import type { ChannelRotation } from "../etcd-client/endpoints.ts";
 import { storeError } from "../etcd-client/store-errors.ts";
 import { batchOf } from "../etcd-client/watch.ts";
@@ -47,6 +47,11 @@ function watchEverything(channel: RpcChannel, after: number, sink: RepairSink): 
     for await (const response of stream.responses) {
       if (!isOpen) return;
       const batch = batchOf(response);
+      if (response.events.some(({ kv }) => kv !== undefined && isErasedValue(kv.value))) {
+        // What an erasure has left is no object, so the follower needs a snapshot from after it.
+        close();
+        return sink.compacted();
+      }
       if (batch?.events.length === 0) sink.progress(batch.revision);
       for (const record of recordsOf(response.events)) sink.record(record);
     }

@@ -29,6 +29,7 @@ export function openLegacyLayout(tables: Tables, format: TableFormat, { stepSize
       return undefined;
     },
     valueLog: {
+      hasAllValues: false,
       freedBytes: 0,
       strayFiles: () => tables.files?.list() ?? [],
       copyRequest: () => emptyBytes,

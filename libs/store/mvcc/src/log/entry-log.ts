@@ -39,6 +39,7 @@ export function listedFileBytes(manifest: OrderedTable): number {
 }
 
 export class EntryLog implements ValueLog {
+  readonly hasAllValues = true;
   /** The files were marked to be purged for the erasures up to this revision. */
   purgedRevision = 0;
   /** The check for damage continues after this ID. */

@@ -89,7 +89,10 @@ export class ControlPlane {
     const transport = { http: createNodeHttpClient(), clock: this.#world.clock, headers, timeoutMs: waitMs };
     const api = new ApiTransport(this.#clientConfig("admin"), transport);
     try {
-      const { revision } = await new HistoryClient(api).call<{ revision: number }>("POST", "tags", { name });
+      const { revision } = await new HistoryClient(api).call<{ revision: number }>("POST", "tags", {
+        name,
+        keepSecrets: true,
+      });
       return { revision };
     } catch (error) {
       throw hasStatus(error, 400, 409, 413) ? new AppError("test-cluster.bad-request", messageOf(error)) : error;

@@ -1,10 +1,8 @@
 // Writes the state of an earlier revision back into the store. Each write is a revision of its own, so that a watch can
 // resume anywhere. It bypasses the API server, and with it finalizers, admission and conversion webhooks.
-import { decodeStored } from "@keelson/api";
 import { AppError, assert, text } from "@keelson/base";
 import { type EtcdClient, prefixRange, type StoreWrite, type WriteCause } from "@keelson/feeds";
-import { isForgotten } from "@keelson/history";
-import { erasuresPrefix } from "@keelson/wire";
+import { isErasedValue } from "@keelson/wire";
 import type { ResetResult } from "../contract.ts";
 import { planReset, type ResetWrite, type State } from "./reset-plan.ts";
 
@@ -18,7 +16,7 @@ export type ResetOptions = {
 /** Nobody else may write objects meanwhile. */
 export async function restoreRevision(store: EtcdClient, options: ResetOptions): Promise<ResetResult> {
   const [present, tagged] = [await readState(store, 0), await readState(store, options.revision)];
-  requireWhole(present, tagged);
+  requireWhole(tagged);
   const stages = planReset(present, tagged);
   for (const stage of stages) {
     for (const write of stage) {
@@ -39,14 +37,10 @@ async function readState(store: EtcdClient, revision: number): Promise<State> {
 }
 
 /** `keelson forget` leaves a placeholder in the history, which must never become an object. */
-function requireWhole(present: State, tagged: State): void {
-  for (const erasure of present.keys().filter((key) => key.startsWith(erasuresPrefix))) {
-    const key = erasure.slice(erasuresPrefix.length);
-    const value = tagged.get(key)?.value;
-    const stored = value === undefined ? undefined : decodeStored(value);
-    if (stored !== undefined && (!stored.ok || isForgotten(stored.object)))
+function requireWhole(tagged: State): void {
+  for (const [key, { value }] of tagged)
+    if (isErasedValue(value))
       throw new AppError("test-cluster.bad-request", `the tag's version of ${key} was erased with keelson forget`);
-  }
 }
 
 function execute(store: EtcdClient, { key, value, replaces }: ResetWrite, cause: WriteCause): Promise<StoreWrite> {

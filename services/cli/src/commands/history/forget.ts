@@ -1,48 +1,145 @@
-// `keelson forget`: erases the earlier values of a Secret or ConfigMap from the store.
+// `keelson forget`: erases an object's past from every copy that the cluster keeps. It shows its plan and asks, and it says
+// "erased" only after every place has confirmed that.
+import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "@keelson/base";
-import type { Copies } from "@keelson/history";
-import { confirm } from "../../history/confirm.ts";
-import { historyCommand, namespaceFlag, onlyObject, recordingFlags, scopeOf } from "../../history/history-command.ts";
-import { printable } from "../../history/output.ts";
+import { ApiError, type Query } from "@keelson/control";
+import type { ErasurePlan, ErasureResult, FormerRevision, PendingPlace } from "@keelson/history/erasure";
+import { describeCluster } from "../../history/cluster-name.ts";
+import { requireConfirmation } from "../../history/confirm.ts";
+import type { Connection } from "../../history/connection.ts";
+import { historyCommand, onlyObject, recordingFlags, scopeFlags, scopeOf } from "../../history/history-command.ts";
+import type { LocalCopies } from "../../history/local-copies.ts";
+import { type Output, printable } from "../../history/output.ts";
+import { type Erasure, pendingLines, remainderLines, scopeLines } from "../../history/render-erasure.ts";
+
+const pollMs = 500;
 
 export const forgetCommand = historyCommand({
   name: "forget",
-  summary: "erase the earlier values of a leaked Secret",
-  usage: "secret/NAME | configmap/NAME",
-  description: `Change or delete the object first: its current value is kept. Who changed it and when stays in the history. This cannot be undone,
-and it does not reach backups and exported files. It lists the other objects that hold a copy of an erased value. For a workload it erases
-nothing, and lists where the earlier values of its environment variables are.`,
-  flags: { ...namespaceFlag, ...recordingFlags, yes: { kind: "bool", default: false, help: "do not ask (-y)" } },
+  summary: "erase the past of an object, such as a leaked Secret",
+  usage: "KIND/NAME | secrets --all | configmaps --all",
+  description: `Change or delete the object first: its current version is kept. It erases the earlier versions of the object and of all that it owns or
+owned, and the logs of the pods among them. It deletes a workload's former ReplicaSets and ControllerRevisions, and the copies of the store
+that rollouts and restores have left. Who changed what and when stays in the history. This cannot be undone.
+It names the backups and the other objects that still have an erased value. The exit code is 1 if a place has not confirmed the erasure.`,
+  flags: {
+    ...scopeFlags,
+    ...recordingFlags,
+    "all-namespaces": { kind: "bool", default: false, help: "with --all: in all namespaces (-A)" },
+    all: { kind: "bool", default: false, help: "all Secrets, or all ConfigMaps, of the namespace" },
+    "dry-run": { kind: "bool", default: false, help: "only show what would be erased" },
+    timeout: { kind: "duration", default: 120_000, help: "how long to wait for the confirmations" },
+    yes: { kind: "bool", default: false, help: "do not ask (-y)" },
+  },
   args: [1, 2],
   run: async ({ values, args, connection, output, context }) => {
     const object = onlyObject(args);
-    if (!values.yes && !(await confirm(context, `Erase the earlier values of ${printable(object)} for good?`)))
-      throw new AppError("cli.usage", "nothing was erased; --yes erases without asking");
-    const erased = await connection.call<{ object: string; exists: boolean } & Partial<Copies>>(
-      "POST",
-      "erasures",
-      scopeOf(connection, object, values),
-    );
-    if (output.isJson) output.json(erased);
-    else {
-      output.line(`erased the earlier values of ${erased.object}${erased.exists ? "; its current value is kept" : ""}`);
-      for (const line of copyLines(erased)) output.line(line);
+    if (values.all === object.includes("/"))
+      throw new AppError("cli.usage", "name one object as KIND/NAME, or give secrets or configmaps with --all");
+    const scope = scopeOf(connection, object, values);
+    const namespace = values["all-namespaces"] ? undefined : (values.namespace ?? connection.namespace);
+    const query = { ...scope, namespace, all: values.all || undefined };
+    const { cluster } = output;
+    const dataDir = cluster?.recording === undefined ? cluster?.dataDir : undefined;
+    const localCopies = dataDir === undefined ? undefined : await import("../../history/local-copies.ts");
+
+    const planned = await connection.call<ErasurePlan>("POST", "erasures", { ...query, dryRun: true });
+    const local = dataDir === undefined ? undefined : localCopies?.findLocalCopies(dataDir, planned.sinceMs);
+    // A recording only shows the other cluster's objects, and cannot delete them.
+    const plan = withLocal({ ...planned, ...(connection.recording && { formerRevisions: [] }) }, local);
+    if (values["dry-run"]) {
+      print(output, plan, ["This would erase:", ...scopeLines(plan), ...remainderLines(plan)]);
+      return 0;
     }
-    return 0;
+    if (!values.yes) {
+      context.err(["This erases, for good:", ...scopeLines(plan)].map((line) => `${printable(line)}\n`).join(""));
+      const where = namespace === undefined ? " in all namespaces" : ` in the namespace ${namespace}`;
+      const question = `Erase the past of ${plan.object}${values.all ? where : ""} from ${cluster ? describeCluster(cluster) : "the cluster"}?`;
+      await requireConfirmation(context, { question, flag: "--yes" });
+    }
+
+    const formerRevisions = await deleteFormerRevisions(connection, plan.formerRevisions);
+    const result = await requestErasure(connection, query);
+    if (dataDir !== undefined && local !== undefined) await localCopies?.removeLocalCopies(dataDir, local);
+    const pending = [...result.pending, ...(await awaitConfirmation(connection, result.revision, values.timeout))];
+    const erasure = withLocal({ ...result, formerRevisions }, local);
+    const isErased = pending.length === 0;
+    const lines = isErased
+      ? ["erased:", ...scopeLines(erasure)]
+      : [
+          "NOT yet erased everywhere:",
+          ...scopeLines(erasure),
+          "These places may still have it:",
+          ...pendingLines(pending),
+          "Run the command again when they are well.",
+        ];
+    print(output, { ...erasure, isErased, pending }, [...lines, ...remainderLines(erasure)]);
+    return isErased ? 0 : 1;
   },
 });
 
-/** An API server of an earlier release does not search for copies. */
-function copyLines({ copies = [], isComplete = false }: Partial<Copies>): readonly string[] {
-  const places = copies.map(({ object, ref, fields, isCurrent }) => {
-    const where = `${object}${ref.namespace === "" ? "" : ` -n ${ref.namespace}`}`;
-    return printable(`  ${where}: ${fields.join(", ")}${isCurrent ? "" : " (in its history)"}`);
-  });
-  return [
-    ...(places.length === 0 ? [] : ["NOT erased, but they hold a copy:", ...places]),
-    ...(places.length === 0
-      ? []
-      : ["Revoke the values. A listed Secret or ConfigMap can be changed and forgotten too."]),
-    ...(isComplete ? [] : ["The search for copies was incomplete: there may be others."]),
-  ];
+function withLocal(plan: ErasurePlan, local: LocalCopies | undefined): Erasure {
+  return {
+    ...plan,
+    safetyCopies: [...plan.safetyCopies, ...(local?.safetyCopies ?? [])],
+    backups: [...plan.backups, ...(local?.backups ?? [])],
+    hasRelayStream: local?.hasRelayStream === true,
+  };
+}
+
+function print(output: Output, json: object, lines: readonly string[]): void {
+  if (output.isJson) output.json(json);
+  else for (const line of lines) output.line(line);
+}
+
+/** Returns those that are deleted. One that has changed since the plan may be in use again, and stays. */
+async function deleteFormerRevisions(
+  { api }: Connection,
+  revisions: readonly FormerRevision[],
+): Promise<readonly FormerRevision[]> {
+  const send = async ({ ref, uid, resourceVersion }: FormerRevision, dryRun: readonly string[]): Promise<boolean> => {
+    const path = `/apis/apps/v1/namespaces/${ref.namespace}/${ref.resource}/${encodeURIComponent(ref.name)}`;
+    const options = { preconditions: { uid, resourceVersion }, propagationPolicy: "Background", dryRun };
+    const response = await api.send("DELETE", path, options);
+    if (response.code >= 300 && response.code !== 404 && response.code !== 409) throw new ApiError(response);
+    return response.code < 300;
+  };
+  // A missing permission or a policy ends the command before it has changed anything.
+  for (const revision of revisions) await send(revision, ["All"]);
+  const deleted: FormerRevision[] = [];
+  for (const revision of revisions) if (await send(revision, [])) deleted.push(revision);
+  return deleted;
+}
+
+async function requestErasure(
+  connection: Connection,
+  query: Query,
+): Promise<ErasurePlan & { readonly revision: number; readonly pending: readonly PendingPlace[] }> {
+  const { pendingLogs, ...result } = await connection.call<ErasureResult>("POST", "erasures", query);
+  const reason = "the search for them reached its limit";
+  const owned = result.hasAllOwned ? [] : [{ place: "further objects that it owned", reason, isStuck: true }];
+  return { ...result, pending: [...pendingLogs, ...owned] };
+}
+
+/** Returns the places that have not confirmed the erasure when the time is up, or when waiting cannot help any more. */
+async function awaitConfirmation(
+  connection: Connection,
+  revision: number,
+  timeoutMs: number,
+): Promise<readonly PendingPlace[]> {
+  const endMs = performance.now() + timeoutMs;
+  for (; ; await sleep(pollMs)) {
+    const pending = await askPending(connection, revision);
+    if (pending.every(({ isStuck }) => isStuck) || performance.now() >= endMs) return pending;
+  }
+}
+
+/** The erasure has been written, so a failure to ask must not look like a failure to erase. */
+async function askPending(connection: Connection, revision: number): Promise<readonly PendingPlace[]> {
+  try {
+    return (await connection.call<{ pending: readonly PendingPlace[] }>("POST", "erasures", { revision })).pending;
+  } catch (error) {
+    if (!(error instanceof ApiError || error instanceof AppError)) throw error;
+    return [{ place: "the store", reason: `it could not be asked: ${error.message}`, isStuck: false }];
+  }
 }

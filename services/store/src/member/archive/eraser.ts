@@ -1,18 +1,25 @@
 // Erases values in the archive: those that an erasure key names, and the secrets that were replaced long enough ago.
 // Progress is not stored. A segment shows what is left to do, whether it was written here, fetched or restored.
-import { type Erasure, erasing, isErasedBy, type KeyRange, type SegmentFile, singleKey } from "@keelson/archive";
-import { byteString, emptyBytes, keyAfter } from "@keelson/base";
+import { type Erasure, erasing, isErasedBy, type KeyRange, type SegmentFile } from "@keelson/archive";
+import { keysWithPrefix, singleKey } from "@keelson/archive";
+import { byteString, emptyBytes, keyAfter, startsWithBytes } from "@keelson/base";
 import type { Erasure as KeyErasure } from "@keelson/mvcc";
-import { erasedValue, type mvccpb } from "@keelson/wire";
+import { erasedValue, erasesPrefix, type mvccpb } from "@keelson/wire";
 import { erasuresHead, listErasures } from "../history-keys.ts";
 import { stepBytesMax, stepKeysMax } from "./limits.ts";
 import type { ArchiveParts } from "./parts.ts";
 import { pastState } from "./past-state.ts";
 
+/** The erasure keys as of the revision `head`. `erasures` has all of them by key, and `prefixes` those of many keys. */
+type Requested = {
+  readonly head: number;
+  readonly erasures: ReadonlyMap<string, KeyErasure>;
+  readonly prefixes: readonly KeyErasure[];
+};
+
 export class Eraser {
   readonly #parts: ArchiveParts;
-  /** By key, as of the revision `head`. */
-  #requested = { head: 0, erasures: new Map<string, KeyErasure>() };
+  #requested: Requested = { head: 0, erasures: new Map(), prefixes: [] };
   /** The revisions up to which a segment is known to need no erasure. */
   readonly #checked = new WeakMap<SegmentFile, { readonly head: number; readonly secretsExpired: number }>();
 
@@ -31,7 +38,7 @@ export class Eraser {
       if (checked.head >= head && checked.secretsExpired >= secretsExpired) continue;
       const requested = [...erasures.values()].filter(({ revision }) => revision > checked.head);
       const secrets = secretsExpired > checked.secretsExpired ? settings.secrets.ranges : [];
-      for (const one of requested) resolved.set(one, resolved.get(one) ?? (await this.#resolve(one)));
+      for (const one of requested) resolved.set(one, resolved.get(one) ?? (await this.#resolve(one, rangeOf(one))));
       for (const range of secrets)
         resolved.set(range, resolved.get(range) ?? (await this.#expiry(range, secretsExpired)));
       const due = [...requested, ...secrets].flatMap((one) => resolved.get(one) ?? []);
@@ -45,29 +52,38 @@ export class Eraser {
     }
   }
 
+  /** Whether every segment is known to have no value of the erasures up to this revision. */
+  hasErased(revision: number): boolean {
+    const { segments } = this.#parts.archive;
+    return segments.every((segment) => (this.#checked.get(segment)?.head ?? segment.summary.after) >= revision);
+  }
+
   get hasErasures(): boolean {
     return this.#current().erasures.size > 0;
   }
 
   /** The key-value as it is once the erasures are done, so that no read depends on how far they have got. */
   async masked(kv: mvccpb.KeyValue): Promise<mvccpb.KeyValue> {
-    const { erasures } = this.#current();
-    const requested = erasures.size === 0 ? undefined : erasures.get(byteString(kv.key));
+    const { erasures, prefixes } = this.#current();
+    let requested = erasures.size === 0 ? undefined : erasures.get(byteString(kv.key));
+    for (const prefix of prefixes)
+      if (prefix.revision > (requested?.revision ?? 0) && startsWithBytes(kv.key, prefix.key)) requested = prefix;
     if (requested === undefined || kv.modRevision > requested.revision) return kv;
-    const erasure = await this.#resolve(requested);
+    const erasure = await this.#resolve(requested, singleKey(kv.key));
     return isErasedBy(erasure, kv.key, kv.modRevision) ? { ...kv, value: erasure.replace(kv.value) } : kv;
   }
 
-  #current(): { readonly head: number; readonly erasures: ReadonlyMap<string, KeyErasure> } {
+  #current(): Requested {
     const { state } = this.#parts;
     const head = erasuresHead(state);
-    if (head !== this.#requested.head)
-      this.#requested = { head, erasures: new Map(listErasures(state).map((one) => [byteString(one.key), one])) };
+    if (head === this.#requested.head) return this.#requested;
+    const all = listErasures(state);
+    const erasures = new Map(all.map((one) => [byteString(one.key), one]));
+    this.#requested = { head, erasures, prefixes: all.filter(({ key }) => erasesPrefix(key)) };
     return this.#requested;
   }
 
-  async #resolve({ key, revision, replacement }: KeyErasure): Promise<Erasure> {
-    const range = singleKey(key);
+  async #resolve({ revision, replacement }: KeyErasure, range: KeyRange): Promise<Erasure> {
     const current = await this.#versionsAt(range, revision);
     return { range, revision, current, replace: ({ length }) => erasedValue(length, replacement) };
   }
@@ -89,4 +105,8 @@ export class Eraser {
       await this.#parts.pause();
     }
   }
+}
+
+function rangeOf({ key }: KeyErasure): KeyRange {
+  return erasesPrefix(key) ? keysWithPrefix(key) : singleKey(key);
 }

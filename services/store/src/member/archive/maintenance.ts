@@ -2,7 +2,7 @@
 // checking. A task that fails is reported and tried again later, and does not keep the others from running.
 import { nextHorizon, nextMerge, segmentSpanMs, thinning } from "@keelson/archive";
 import { RpcError } from "@keelson/ports";
-import { heldRevisions } from "../history-keys.ts";
+import { heldRevisions, revisionsHeldWithSecrets } from "../history-keys.ts";
 import type { CatchUp, Peers } from "./catch-up.ts";
 import type { Eraser } from "./eraser.ts";
 import type { Failures } from "./failures.ts";
@@ -50,10 +50,14 @@ export class Maintenance {
 
   /** The revisions that holds keep, ascending. A hold on history that is already gone keeps nothing. */
   get held(): number[] {
+    return this.#withinReach(heldRevisions(this.#parts.state));
+  }
+
+  #withinReach(revisions: readonly number[]): number[] {
     const { archive, catchUp, state } = this.#parts;
     const start = catchUp.mayGetMore ? archive.horizon?.revision : archive.segments[0]?.summary.after;
     const reach = Math.min(Math.max(start ?? 0, this.expiredRevision), Math.max(state.compactedRevision, 0));
-    return heldRevisions(state).filter((revision) => revision >= reach);
+    return revisions.filter((revision) => revision >= reach);
   }
 
   /** Runs each task once. True if there may be more to do at once. */
@@ -109,15 +113,16 @@ export class Maintenance {
   }
 
   async #erase(): Promise<void> {
-    const { settings, eraser, clock, catchUp } = this.#parts;
+    const { settings, eraser, clock, catchUp, state } = this.#parts;
     const { retentionMs } = settings.secrets;
     if (this.#knowsHolds && retentionMs < Infinity && clock.monoMs() >= this.#secrets.dueMs) {
       const roundMs = retentionMs / secretRoundsPerRetention;
       const expiredRevision = await this.#revisionAt(this.nowMs - retentionMs + 2 * roundMs);
       this.#secrets = { expiredRevision, dueMs: clock.monoMs() + roundMs };
     }
+    const [held = Infinity] = this.#withinReach(revisionsHeldWithSecrets(state));
     // An erasure that was asked for does not wait for a fetch that keeps failing. The expiry of secrets does.
-    await eraser.erase(catchUp.isActive ? 0 : Math.min(this.#secrets.expiredRevision, this.held[0] ?? Infinity));
+    await eraser.erase(catchUp.isActive ? 0 : Math.min(this.#secrets.expiredRevision, held));
   }
 
   async #thin(): Promise<boolean> {

@@ -110,6 +110,14 @@ export class MemberArchive {
     return this.parts.archive.segments.findLast(({ summary }) => summary.isThinned)?.summary.last ?? 0;
   }
 
+  /** Whether no file has a value of the erasures up to this revision. Ask only once the database has none either. */
+  hasErased(revision: number): boolean {
+    // A segment that is being written or fetched may have been read before the erasure.
+    const isAtRest = this.isOpen && this.#sealing === undefined && !this.catchUp.isActive;
+    const hasUnusableFile = this.parts.archive.faults.some(({ state }) => state !== "marked");
+    return isAtRest && !hasUnusableFile && this.eraser.hasErased(revision);
+  }
+
   /** Opens the directory, or goes on trying in the background. The loops run until the scope stops. */
   async start(member: RunningMember): Promise<void> {
     const { scope } = this.#options;

@@ -1,43 +1,51 @@
-// `keelson forget`: finds the places that also hold an object's earlier values. It searches the object's namespace, and
-// the Secrets and ConfigMaps of the others: first as they are, then their history.
-import { type JsonObject, type JsonValue, objectAt, textAt } from "@keelson/api";
-import { decodeBase64Loose, encodeBase64, text, utf8 } from "@keelson/base";
+// Finds the places that also hold the values which an erasure removes. It searches the object's namespace, and the Secrets
+// and ConfigMaps of the others: first as they are, then their history.
+import { type JsonObject, textAt } from "@keelson/api";
+import { encodeBase64, utf8 } from "@keelson/base";
 import { plainRef } from "../change.ts";
-import { childrenOf, formatPath, type Path } from "../diff/path.ts";
+import { formatPath } from "../diff/path.ts";
 import { isLease } from "../heartbeats.ts";
 import { copySearch, readBatch } from "../limits.ts";
 import { builtinRef, displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { isSecret } from "../presentation.ts";
+import { batchesOf } from "../queries/page.ts";
+import { state } from "../queries/state.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
-import { batchesOf } from "./page.ts";
-import { state } from "./state.ts";
+import type { ErasurePlan, Copy } from "./contract.ts";
+import { withoutEarlierValues } from "./last-applied.ts";
+import { valueSourcesMax } from "./limits.ts";
+import type { ErasureScope } from "./scope.ts";
+import { holdsData, plainTextsOf, valuesOf } from "./values.ts";
 
-export type Copy = {
-  /** `deployment/web`. */
-  readonly object: string;
-  readonly ref: ObjectRef;
-  readonly fields: readonly string[];
-  /** False if only its earlier versions hold a value. */
-  readonly isCurrent: boolean;
-};
+type Copies = Pick<ErasurePlan, "copies" | "isComplete">;
 
-export type Copies = {
-  readonly copies: readonly Copy[];
-  /** False if a limit ended the search, or the caller may not read everything. */
-  readonly isComplete: boolean;
-};
-
-/** The values are those of `data` and of environment variables that the object once had, and has no more. */
-export async function findCopies(reader: Reader, ref: ObjectRef): Promise<Copies> {
-  const search = new CopySearch(reader);
-  await search.collectValues(ref);
-  await search.run(ref);
+/** The values are those that `root` or an object that it owns once had, and has no more. What the erasure removes is no copy. */
+export async function findCopies(
+  reader: Reader,
+  root: ObjectRef,
+  scope: ErasureScope & { readonly isDryRun: boolean },
+): Promise<Copies> {
+  const owned = scope.owned.map(({ ref }) => ref);
+  const former = new Set(scope.formerRevisions.map(({ ref }) => keyOfRef(ref)));
+  const search = new CopySearch(reader, {
+    erased: new Set([root, ...owned].map(keyOfRef)),
+    former,
+    // A former revision that the client has not deleted before the erasure stays, and so is a copy.
+    deleted: scope.isDryRun ? former : new Set(),
+  });
+  await search.collectValues(root, owned.filter((ref) => !isResource(ref, "pods")).slice(0, valueSourcesMax));
+  await search.run(root);
   return search.result();
 }
 
+/** The keys whose earlier versions are erased, the former revisions among them, and those that are deleted first. */
+type Covered = Readonly<Record<"erased" | "former" | "deleted", ReadonlySet<string>>>;
+
 class CopySearch {
   readonly #reader: Reader;
+  readonly #covered: Covered;
+  readonly #workBefore: number;
   readonly #values = new Set<string>();
   readonly #copies = new Map<string, Copy>();
   /** Helm keeps every manifest of a release, compressed. */
@@ -46,16 +54,27 @@ class CopySearch {
   #length = 0;
   #isComplete = true;
 
-  constructor(reader: Reader) {
+  constructor(reader: Reader, covered: Covered) {
     this.#reader = reader;
+    this.#covered = covered;
+    this.#workBefore = reader.work;
   }
 
-  async collectValues(ref: ObjectRef): Promise<void> {
-    const current = new Set(valuesOf(ref, await this.#reader.get(ref)));
-    for await (const { before } of this.#load(this.#reader.changesOf(keyOfRef(ref)))) {
-      const earlier = valuesOf(ref, before).filter((value) => !current.has(value));
-      for (const value of earlier.filter(({ length }) => length >= copySearch.valueLengthMin)) this.#values.add(value);
-      if (earlier.length > 0) this.#helmReleases.add(textAt(before, "metadata", "annotations", helmReleaseAnnotation));
+  async collectValues(root: ObjectRef, owned: readonly ObjectRef[]): Promise<void> {
+    const ofRoot = valuesOf(root, await this.#reader.get(root));
+    for (const ref of [root, ...owned]) {
+      const last = await this.#reader.get(ref);
+      const isInUse = !this.#covered.former.has(keyOfRef(ref));
+      const current = new Set([...ofRoot, ...(isInUse ? valuesOf(ref, last) : [])]);
+      const collect = (version: JsonObject | undefined): void => {
+        const earlier = valuesOf(ref, version).filter((value) => !current.has(value));
+        for (const value of earlier) if (value.length >= copySearch.valueLengthMin) this.#values.add(value);
+        if (earlier.length > 0)
+          this.#helmReleases.add(textAt(version, "metadata", "annotations", helmReleaseAnnotation));
+      };
+      collect(last);
+      const changes = this.#reader.changesOf(keyOfRef(ref)).filter(({ isStatus }) => !isStatus);
+      for await (const { before } of this.#load(changes)) collect(before);
     }
     if (this.#values.size > copySearch.valuesMax) this.#isComplete = false;
     this.#spellings = [...this.#values].slice(0, copySearch.valuesMax).flatMap(spellingsOf);
@@ -68,7 +87,7 @@ class CopySearch {
     for (const resource of [undefined, builtinRef("secrets", "", ""), builtinRef("configmaps", "", "")])
       await this.#searchState(resource, namespace);
     const isSearched = ({ ref, key, isStatus }: Row): boolean =>
-      holdsData(ref) ? key !== keyOfRef(subject) : !isStatus && ref.namespace === namespace && !isLease(ref);
+      !this.#covered.erased.has(key) && (holdsData(ref) || (!isStatus && ref.namespace === namespace && !isLease(ref)));
     const rows = this.#reader.index.backward(this.#reader.revision).take(copySearch.rowsMax);
     for await (const { row, before } of this.#load(rows.filter(isSearched)))
       if (before !== undefined) this.#examine(row.ref, before, false);
@@ -84,7 +103,11 @@ class CopySearch {
     const query = { revision: this.#reader.revision, resource, namespace, limit: readBatch };
     for (let after: string | undefined = ""; after !== undefined && this.#hasRoom();) {
       const page = await state(this.#reader, { ...query, after });
-      for (const { ref, object } of page.items) this.#examine(ref, object, true);
+      for (const { ref, object } of page.items) {
+        const key = keyOfRef(ref);
+        const cleaned = this.#covered.erased.has(key) ? withoutEarlierValues(ref, object) : undefined;
+        if (!this.#covered.deleted.has(key)) this.#examine(ref, cleaned ?? object, true);
+      }
       after = page.last;
     }
   }
@@ -102,7 +125,7 @@ class CopySearch {
   }
 
   #hasRoom(): boolean {
-    const hasRoom = this.#reader.work < copySearch.readsMax && this.#length < copySearch.bytesMax;
+    const hasRoom = this.#reader.work - this.#workBefore < copySearch.readsMax && this.#length < copySearch.bytesMax;
     if (!hasRoom) this.#isComplete = false;
     return hasRoom;
   }
@@ -112,9 +135,8 @@ class CopySearch {
     const release =
       isSecret(ref) && ref.name.startsWith("sh.helm.") ? textAt(object, "metadata", "labels", "name") : "";
     const fields = release !== "" && this.#helmReleases.has(release) ? ["data.release"] : [];
-    for (const [path, value] of textsOf(object, [])) {
-      if (isCurrent) this.#length += value.length;
-      const plain = isEncoded(ref, path[0]) ? decoded(value) : value;
+    for (const [path, plain] of plainTextsOf(ref, object)) {
+      if (isCurrent) this.#length += plain.length;
       if (this.#spellings.some((spelling) => plain.includes(spelling))) fields.push(formatPath(path));
     }
     if (fields.length === 0) return;
@@ -125,40 +147,9 @@ class CopySearch {
 
 const helmReleaseAnnotation = "meta.helm.sh/release-name";
 
-/** True for Secrets and ConfigMaps. */
-export function holdsData(ref: ObjectRef): boolean {
-  return isSecret(ref) || isResource(ref, "configmaps");
-}
-
-/** Decoded, and without the white space around them. */
-function valuesOf(ref: ObjectRef, object: JsonObject | undefined): readonly string[] {
-  if (!holdsData(ref)) {
-    const isVariable = (path: Path): boolean => path.at(-1) === "value" && path.at(-3) === "env";
-    return [...textsOf(object, []).filter(([path]) => isVariable(path))].map(([, value]) => value.trim());
-  }
-  return ["data", "binaryData"].flatMap((field) =>
-    Object.values(objectAt(object, field)).map((value) =>
-      (isEncoded(ref, field) ? decoded(textAt(value)) : textAt(value)).trim(),
-    ),
-  );
-}
-
-function isEncoded(ref: ObjectRef, field: unknown): boolean {
-  return holdsData(ref) && field === (isSecret(ref) ? "data" : "binaryData");
-}
-
-function decoded(base64: string): string {
-  return text(decodeBase64Loose(base64) ?? new Uint8Array(0));
-}
-
 /** As it is, inside JSON, and in base64 without the last characters, which depend on what follows. */
 function spellingsOf(value: string): readonly string[] {
   const bytes = utf8(value);
   const base64 = encodeBase64(bytes.subarray(0, bytes.length - (bytes.length % 3)));
   return [...new Set([value, JSON.stringify(value).slice(1, -1), base64])];
-}
-
-function* textsOf(value: JsonValue | undefined, path: Path): IteratorObject<readonly [Path, string], undefined> {
-  if (typeof value === "string") yield [path, value];
-  for (const [step, inner] of childrenOf(value)) yield* textsOf(inner, [...path, step]);
 }

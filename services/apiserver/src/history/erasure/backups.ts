@@ -1,0 +1,41 @@
+// The backups and safety copies of a cluster of machines, as its control planes have published them in the store.
+import { equalBytes, text } from "@keelson/base";
+import { type EtcdClient, prefixRange } from "@keelson/feeds";
+import type { PendingPlace } from "@keelson/history/erasure";
+import { backupInventoriesPrefix, type BackupInventory, erasuresPrefix, inventoryIn, removalOf } from "@keelson/wire";
+import type { ObjectStore } from "../../storage/object-store.ts";
+import { clockMarginMs } from "./limits.ts";
+
+type Sources = { readonly store: EtcdClient; readonly objects: ObjectStore };
+
+/** Those that may have a version of an object that was first written at `sinceMs`. */
+export async function backupsSince({ store, objects }: Sources, sinceMs: number): Promise<BackupInventory> {
+  const { from, end } = prefixRange(backupInventoriesPrefix);
+  // A machine that has left the cluster leaves its key behind.
+  const inventories = (await store.range(from, end)).entries
+    .filter(({ key }) => objects.cached(`/registry/minions/${text(key.subarray(from.length))}`) !== undefined)
+    .map(inventoryIn);
+  const mayHaveIt = ({ atMs }: { readonly atMs: number }): boolean => atMs >= sinceMs - clockMarginMs;
+  const places = inventories.flatMap(({ backups }) => backups);
+  // Every control plane lists a location in S3.
+  const distinct = new Map(places.map((place) => [`${place.kind} ${place.machine} ${place.location}`, place]));
+  return {
+    safetyCopies: inventories.flatMap(({ safetyCopies }) => safetyCopies).filter(mayHaveIt),
+    backups: [...distinct.values()]
+      .map((place) => ({ ...place, files: place.files?.filter(mayHaveIt) }))
+      .filter(({ files }) => files?.length !== 0),
+  };
+}
+
+/** The machines that still list a safety copy which they were asked to remove. */
+export async function pendingRemovals(sources: Sources): Promise<readonly PendingPlace[]> {
+  const pending: PendingPlace[] = [];
+  for (const copy of (await backupsSince(sources, 0)).safetyCopies) {
+    const { key, replacement } = removalOf(copy);
+    const { entry } = await sources.store.get(erasuresPrefix + key);
+    if (entry === undefined || !equalBytes(entry.value, replacement)) continue;
+    const reason = "the machine has not removed it yet. It does so when its agent runs";
+    pending.push({ place: `${copy.path} on ${copy.machine}`, reason, isStuck: false });
+  }
+  return pending;
+}
