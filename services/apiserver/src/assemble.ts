@@ -31,6 +31,8 @@ import { PastStore } from "./history/past-store.ts";
 import { uuid } from "./ids.ts";
 import { metricsFreshMs } from "./limits.ts";
 import { NodeSummaries } from "./metrics-api/node-summaries.ts";
+import { ObservedGrants } from "./past/observed-grants.ts";
+import { RbacHistory } from "./past/rbac-history.ts";
 import { createHooks } from "./registry/hooks.ts";
 import { SharedFrames } from "./rest/shared-frames.ts";
 import type { ApiServer } from "./server.ts";
@@ -63,11 +65,16 @@ export function assemble(
   const sleep = (ms: number): Promise<void> => world.scope.sleep(ms);
   const steps = authorizerSteps(world, config);
   const isOpen = steps.some(({ mode }) => mode === "AlwaysAllow");
-  const authorizer = createAuthorizer(
-    steps,
-    cache,
-    world.files && { ...world, readFile: world.files.readFile, sleep, logger: telemetry.logger },
-  );
+  const modes = steps.map(({ mode }) => mode);
+  const observed = new ObservedGrants(clock, modes);
+  const authorizer = createAuthorizer(steps, cache, {
+    observed,
+    world: world.files && { ...world, readFile: world.files.readFile, sleep, logger: telemetry.logger },
+  });
+  const history = new History(new PastStore(store, transformer), {
+    bytesMax: config.historyIndexBytes,
+    seed: clock.monoMs() * 1000,
+  });
   const { readers, anonymous } = tokenSources(world, config, (key) => objects.cached(key)?.object);
   const tokens = createTokenAuthenticator({
     clock,
@@ -108,10 +115,8 @@ export function assemble(
     objects,
     kinds,
     ownKinds,
-    history: new History(new PastStore(store, transformer), {
-      bytesMax: config.historyIndexBytes,
-      seed: clock.monoMs() * 1000,
-    }),
+    history,
+    pastDecisions: { modes, rbac: new RbacHistory(history), observed },
     nodeSummaries: new NodeSummaries(clock, metricsFreshMs),
     authenticator: {
       clock,

@@ -146,6 +146,14 @@ export const historyIndexWaitMs = 20_000;
 export const historyWatchMs = 30 * 60_000;
 export const historyWatchPauseMs = 200;
 export const historyWatchPollMs = 1_000;
+/** Earlier versions of roles and bindings in memory, beyond which the oldest grant nothing; and how many are read at once. */
+export const rbacHistory = { endedVersionsMax: 200_000, readBatch: 64 } as const;
+/** Permissions that a server has observed. One is forgotten after a pause that is longer than the longest usual watch. */
+export const observedGrants = { countMax: 100_000, pauseMsMax: 65 * 60_000 } as const;
+/** What a recorder finds after a gap is stored within this time. */
+export const recordingGapSettleMs = 5_000;
+/** Deletions of pods of one name that are read at once, to find that of a log's pod. */
+export const deletionsReadAtOnce = 16;
 export const tagsMax = 100;
 /** The longest session ID or command name that a cause records. */
 export const commandLengthMax = 64;

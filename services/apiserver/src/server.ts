@@ -16,6 +16,7 @@ import type { Conversions } from "./extensions/conversions.ts";
 import type { Fairness } from "./fairness/fairness.ts";
 import type { NodeLeaseBatches } from "./fairness/node-lease-batches.ts";
 import type { NodeSummaries } from "./metrics-api/node-summaries.ts";
+import type { PastDecisions } from "./past/past-permissions.ts";
 import type { HooksOf } from "./rest/kind-hooks.ts";
 import type { Watches } from "./rest/shared-frames.ts";
 import type { ObjectStore } from "./storage/object-store.ts";
@@ -31,6 +32,7 @@ export type ApiServer = {
   readonly cache: WatchCache;
   readonly objects: ObjectStore;
   readonly history: History;
+  readonly pastDecisions: PastDecisions;
   /** Set if the store holds a recording of another cluster. */
   readonly recording?: (() => RecordingStatus) | undefined;
   /** The kinds served now; a request reads it once. */

@@ -89,7 +89,7 @@ export function createApiserverService(
       running.setBootstrapped();
       if (config.defersOpenApi !== true) warmDocuments(running.server.kinds());
       world.scope.run("store health", (scope) => storeHealth.follow(running.server.store, clock, scope));
-      world.scope.run("history", (scope) => followHistory(running.server.history, telemetry.logger, scope));
+      world.scope.run("history", (scope) => followHistory(running.server, telemetry.logger, scope));
       world.scope.run("policies", (scope) => runPolicyStatusController(running.server, scope));
       world.scope.run("flows", (scope) => runFlowControlController(running.server, scope));
       world.scope.run("quotas", (scope) => runQuotaController(running.server, scope));

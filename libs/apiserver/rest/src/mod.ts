@@ -20,7 +20,7 @@ export type { DeleteOptions, PropagationPolicy, WriteOptions } from "./write-opt
 export { parseDeleteOptions, parseWriteOptions } from "./write-options.ts";
 // RBAC
 export type { Binding, Decision, RbacSource, RoleRef, Subject } from "./rbac/authorize.ts";
-export { forbiddenMessage, rbacAuthorize, rbacAuthorizeAny, rulesFor } from "./rbac/authorize.ts";
+export { bindsUser, forbiddenMessage, rbacAuthorize, rbacAuthorizeAny, rulesFor } from "./rbac/authorize.ts";
 export { bootstrapRoleBindings, bootstrapRoles } from "./rbac/bootstrap-namespaced.ts";
 export { bootstrapClusterRoleBindings, bootstrapClusterRoles } from "./rbac/bootstrap-roles.ts";
 export type { BootstrapBinding, BootstrapRole } from "./rbac/bootstrap-rule.ts";

@@ -20,7 +20,7 @@ function readerOf(length: number): { readonly reader: Reader; readonly ranges: u
   const range = async (...asked: unknown[]) => (ranges.push(asked), { entries: [], count: 0, revision: length });
   const source = { get: unused, scan: unused, revisions: unused, range };
   const options = { source, index, kinds: builtinKinds, showsSecrets: false, authorize: async () => false };
-  return { reader: new Reader(options), ranges };
+  return { reader: new Reader({ ...options, past: { permissionOf: unused, oldSecretsIn: unused } }), ranges };
 }
 
 test("the state for a caller without rights takes one read, of the namespaces' names", async () => {

@@ -17,21 +17,32 @@ export function historyPath(resource: string, query: Query): string {
 
 export class HistoryClient {
   readonly api: ApiTransport;
-  readonly #onIndexing: ((message: string) => void) | undefined;
+  readonly #onNotice: ((message: string) => void) | undefined;
+  readonly #warnings = new Set<string>();
 
-  /** `onIndexing` gets the server's progress before a call is repeated. */
-  constructor(api: ApiTransport, onIndexing?: (message: string) => void) {
+  /** `onNotice` gets the server's progress before a call is repeated, and each of its warnings once. */
+  constructor(api: ApiTransport, onNotice?: (message: string) => void) {
     this.api = api;
-    this.#onIndexing = onIndexing;
+    this.#onNotice = onNotice;
   }
 
   async call<Answer>(method: string, resource: string, query: Query = {}): Promise<Answer> {
     const { code, body } = await this.#send(method, historyPath(resource, query));
-    if (code < 300) return body as Answer;
+    if (code < 300) {
+      this.warn(textAt(body, "warning"));
+      return body as Answer;
+    }
     const hasNoApi = code === 404 && /could not find the requested resource|^404 page/.test(textAt(body, "message"));
     const message =
       "this cluster keeps no history: start one with keelson record DIRECTORY, and pass --recording DIRECTORY";
     throw new ApiError({ code, body: hasNoApi ? { message } : body });
+  }
+
+  /** Passes on the `warning` of an answer or of a watch's bookmark, which is empty if it has none. */
+  warn(warning: string): void {
+    if (warning === "" || this.#warnings.has(warning)) return;
+    this.#warnings.add(warning);
+    this.#onNotice?.(`warning: ${warning}`);
   }
 
   get<Answer>(resource: string, query: Query = {}): Promise<Answer> {
@@ -53,7 +64,7 @@ export class HistoryClient {
       const response = await this.api.send(method, path);
       const isIndexing = response.code === 503 && textAt(response.body, "details", "kind") === indexingKind;
       if (!isIndexing || attempt === indexingAttemptsMax) return response;
-      this.#onIndexing?.(textAt(response.body, "message"));
+      this.#onNotice?.(textAt(response.body, "message"));
     }
   }
 }

@@ -4,7 +4,7 @@ import { decodeStored, type JsonObject, type KindTable, textAt } from "@keelson/
 import { AppError, text, utf8 } from "@keelson/base";
 import { prefixRange, type StoreEntry, type WriteCause } from "@keelson/feeds";
 import { mvccpb, type storepb } from "@keelson/wire";
-import { Access, type Authorize } from "./access.ts";
+import { Access, type Authorize, type CallersPast } from "./access.ts";
 import { Budget } from "./budget.ts";
 import { causeOfKey, isUnordered, parseCause } from "./cause.ts";
 import type { HistorySource } from "./history.ts";
@@ -22,6 +22,7 @@ export type ReaderOptions = {
   readonly index: IndexView;
   readonly kinds: KindTable;
   readonly authorize: Authorize;
+  readonly past: CallersPast;
   /** The caller asked for the values of Secrets. */
   readonly showsSecrets: boolean;
   /** The revision that counts as the present; by default the index's. */
@@ -62,7 +63,7 @@ export class Reader {
   readonly #unordered: { last: number };
 
   constructor(options: ReaderOptions, parent?: Reader) {
-    const { authorize, nodeName, isCancelled = () => false } = options;
+    const { authorize, past, nodeName, isCancelled = () => false } = options;
     this.#options = options;
     this.kinds = options.kinds;
     this.#budget = parent ? parent.#budget : new Budget(isCancelled);
@@ -71,7 +72,7 @@ export class Reader {
     this.#unordered = parent ? parent.#unordered : { last: 0 };
     this.#access = parent
       ? parent.#access
-      : new Access({ index: this.index, budget: this.#budget, authorize, nodeName });
+      : new Access({ index: this.index, budget: this.#budget, authorize, past, nodeName });
   }
 
   /** The same caller's view as of an earlier revision. */
@@ -79,7 +80,7 @@ export class Reader {
     return new Reader({ ...this.#options, revision }, this);
   }
 
-  /** The same view, with the values of the Secrets that the caller may list. */
+  /** The same view, with those values of Secrets that the caller may see. */
   withSecrets(): Reader {
     return new Reader({ ...this.#options, showsSecrets: true }, this);
   }
@@ -89,13 +90,26 @@ export class Reader {
   }
 
   /**
-   * The changes of one key up to this view's revision, newest first. Those that the caller may not see are left out only
-   * once `mayRead` or `mayGet` has been asked about the object.
+   * The changes of one key up to this view's revision, newest first. Once `mayRead` or `mayGet` has been asked about the
+   * object, they end before the first that the caller may not see, as if the history began there. Skipping it would make
+   * an older change seem to be the last.
    */
-  changesOf(key: string): IteratorObject<Row, undefined> {
+  *changesOf(key: string): IteratorObject<Row, undefined> {
     const own = this.#ownPodRows.get(key);
-    const isHidden = (row: Row): boolean => (own === undefined ? this.decided(row) === false : !own.has(row.id));
-    return this.index.changesOf(key).filter((row) => row.revision <= this.revision && !isHidden(row));
+    for (const row of this.index.changesOf(key)) {
+      if (row.revision > this.revision || own?.has(row.id) === false) continue;
+      if (own === undefined && this.decided(row) === false) return;
+      yield row;
+    }
+  }
+
+  /** The latest revision of which something was asked for and withheld, so far; 0 if nothing was. See access.ts. */
+  get lastWithheld(): number {
+    return this.#access.lastWithheld;
+  }
+
+  get showsSecrets(): boolean {
+    return this.#options.showsSecrets;
   }
 
   /** Objects read and authorization decisions asked for, so far. */
@@ -115,7 +129,7 @@ export class Reader {
 
   /** Whether the caller may read this change. Without the verb `list`, the object must have been named first. */
   async maySee(row: Row): Promise<boolean> {
-    if (await this.#access.allows(row.ref, row.revision)) return true;
+    if (await this.#access.allowsChange(row)) return true;
     return (await this.#access.nodeOf(row.ref)) !== undefined && (await this.load([row])).length > 0;
   }
 
@@ -131,9 +145,29 @@ export class Reader {
     return visible;
   }
 
-  /** Whether the caller may read the object in this view; with an empty name, whether it may list the resource. */
+  /** Whether the caller may see this change, or it is only withheld. */
+  async expects(row: Row): Promise<boolean> {
+    return (await this.#access.coversNow(row.ref, row.revision)) || this.maySee(row);
+  }
+
+  /** The answer of `expects` if it is known already, for loops over many rows. */
+  expectedIfDecided(row: Row): boolean | undefined {
+    return this.#access.decidedNow(row);
+  }
+
+  /** Whether the caller may list the resource now, with a permission that covers the namespace of this view. */
+  mayList(collection: ObjectRef): Promise<boolean> {
+    return this.#access.coversNow(collection, this.revision);
+  }
+
+  /** The revision from which on nothing of this object or resource is withheld; Infinity if there is none. */
+  readableSince(ref: ObjectRef): Promise<number> {
+    return this.#access.readableSince(ref);
+  }
+
+  /** Whether the caller may read the object in this view; with an empty name, all objects of the resource. */
   async mayRead(ref: ObjectRef): Promise<boolean> {
-    if (await this.#access.allows(ref, this.revision)) return true;
+    if (await this.#access.allowsState(ref, this.revision)) return true;
     const node = ref.name === "" ? undefined : await this.#access.nodeOf(ref);
     if (node === undefined) return false;
     const key = keyOfRef(ref);
@@ -150,21 +184,28 @@ export class Reader {
     return this.mayRead(ref);
   }
 
+  /** Whether the caller may list every resource now. Versions may still be withheld. */
   mayReadEverything(): Promise<boolean> {
-    return this.#access.allows(everything, 0);
+    return this.#access.coversNow(everything, 0);
   }
 
   /** Throws AppError `history.forbidden` unless the caller may get the object now, whether or not it ever existed. */
   async require(ref: ObjectRef): Promise<void> {
-    if (await this.at(this.index.revision).mayGet(ref)) return;
+    const now = this.at(this.index.revision);
+    if ((await now.mayGet(ref)) || (await this.#access.coversNow(ref, now.revision))) return;
     const where = ref.namespace === "" ? "" : ` in the namespace ${JSON.stringify(ref.namespace)}`;
     throw new AppError("history.forbidden", `you may not get ${displayName(ref)}${where}, and so not its history`);
   }
 
-  /** Earlier values of a Secret need `list`, the verb with which the ordinary API serves past states. */
+  /** The values of a Secret that are no longer current need a permission of their own. */
   async maySeeValues(ref: ObjectRef, revision = this.revision): Promise<boolean> {
     if (!isSecret(ref)) return true;
-    return this.#options.showsSecrets && revision >= (await this.#access.firstRevisionOf(ref, "list"));
+    return this.#options.showsSecrets && this.#access.allowsValues(ref, revision);
+  }
+
+  /** Whether the caller has that permission in a namespace, or with an empty one in all. */
+  async maySeeOldSecrets(namespace: string): Promise<boolean> {
+    return !(await this.#options.past.oldSecretsIn(namespace)).isEmpty;
   }
 
   /** The versions as the caller may see them. */
@@ -195,8 +236,8 @@ export class Reader {
   async load(rows: readonly Row[]): Promise<LoadedChange[]> {
     const wanted: { readonly row: Row; readonly node: string | undefined }[] = [];
     for (const row of rows) {
-      const isAllowed = await this.#access.allows(row.ref, row.revision);
-      const node = isAllowed ? undefined : await this.#access.nodeOf(row.ref);
+      const isAllowed = this.decided(row) === true || (await this.#access.allowsChange(row));
+      const node = isAllowed ? undefined : await this.#access.nodeOfChange(row);
       if (isAllowed || node !== undefined) wanted.push({ row, node });
     }
     const records = await this.#revisions([...new Set(wanted.map(({ row }) => row.revision))]);
@@ -204,7 +245,7 @@ export class Reader {
       const change = changeIn(records.get(row.revision), row);
       if (change !== undefined && !row.isStatus && isUnordered(change.cause))
         this.#unordered.last = Math.max(this.#unordered.last, row.revision);
-      return change !== undefined && (node === undefined || isOn(change.after ?? change.before, node)) ? change : [];
+      return change !== undefined && (node === undefined || isChangeOn(change, node)) ? change : [];
     });
   }
 
@@ -223,13 +264,16 @@ export class Reader {
     return (await this.page(keyOfRef(prefix), { after: "", limit, revision: this.revision })).found;
   }
 
-  /** Reads `limit` keys below `prefix`, if the caller may list all of them. `last` is the last one, if more follow. */
+  /**
+   * Reads `limit` keys below `prefix`, if the caller may list all of them. `last` is the last one, if more follow. If the
+   * page raises `lastWithheld`, it lacks objects, and `last` must not be shown.
+   */
   async page(
     prefix: string,
     { after, limit, revision, mayEndEarly = false }: PageOptions,
   ): Promise<{ readonly found: Found[]; readonly last: string | undefined }> {
     const below = refOfKey(`${prefix}any`) ?? everything;
-    if (!(await this.#access.allows({ ...below, name: "" }, revision))) return { found: [], last: undefined };
+    if (!(await this.#access.coversNow({ ...below, name: "" }, revision))) return { found: [], last: undefined };
     const { from, end } = prefixRange(prefix);
     const start = after.startsWith(prefix) ? utf8(`${after}\0`) : from;
     this.#budget.spend(1);
@@ -238,7 +282,8 @@ export class Reader {
     for (const entry of entries) {
       this.#budget.received(1, entry.value.length);
       const ref = refOfKey(text(entry.key));
-      if (ref !== undefined && (await this.#access.allows(ref, revision))) found.push({ ref, object: objectIn(entry) });
+      if (ref !== undefined && (await this.#access.allowsState(ref, revision)))
+        found.push({ ref, object: objectIn(entry) });
     }
     const last = count > entries.length ? entries.at(-1) : undefined;
     return { found, last: last && text(last.key) };
@@ -258,8 +303,8 @@ export class Reader {
 
   async #read(ref: ObjectRef, revision: number): Promise<JsonObject | undefined> {
     if (ref.name === "" || ref.name.includes("/")) return undefined;
-    const isAllowed = await this.#access.allows(ref, revision);
-    const node = isAllowed ? undefined : await this.#access.nodeOf(ref);
+    const isAllowed = await this.#access.allowsState(ref, revision);
+    const node = isAllowed ? undefined : await this.#access.nodeOfVersion(ref, revision);
     if (!isAllowed && node === undefined) return undefined;
     this.#budget.spend(1);
     const { entry } = await this.#options.source.get(keyOfRef(ref), { revision });
@@ -293,6 +338,10 @@ function changeIn(record: storepb.StoredRevision | undefined, row: Row): LoadedC
 
 function sizeOf({ kv, prevKv }: mvccpb.Event): number {
   return (kv?.value.length ?? 0) + (prevKv?.value.length ?? 0);
+}
+
+function isChangeOn({ before, after }: Versions, node: string): boolean {
+  return [before, after].every((pod) => pod === undefined || isOn(pod, node));
 }
 
 function isOn(pod: JsonObject | undefined, node: string): boolean {

@@ -6,6 +6,7 @@ import {
   type KubeObject,
   type LabelSelector,
   objectsAt,
+  type Selector,
   selectorMatches,
   selectorOf,
   stringAt,
@@ -24,6 +25,7 @@ import {
 } from "@keelson/rest";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { HookWorld, Retries } from "../egress/kubeconfig-hook.ts";
+import type { ObservedGrants } from "../past/observed-grants.ts";
 import type { AuthorizationMode, AuthorizerStep } from "./authorization-config.ts";
 import { DecisionCache } from "./decision-cache.ts";
 import { createNodeAuthorizer } from "./node-authorizer.ts";
@@ -49,7 +51,7 @@ export type AuthorizerWorld = HookWorld & Pick<Retries, "sleep"> & { readonly lo
 export function createAuthorizer(
   steps: readonly AuthorizerStep[],
   cache: WatchCache,
-  world?: AuthorizerWorld,
+  { observed, world }: { readonly observed: ObservedGrants; readonly world: AuthorizerWorld | undefined },
 ): Authorizer {
   const source = createRbacSource(cache);
   const node = createNodeAuthorizer(cache);
@@ -58,6 +60,10 @@ export function createAuthorizer(
     step,
     webhook: step.mode === "Webhook" && world !== undefined ? new AccessWebhook(step.webhook, world) : undefined,
   }));
+  const observe = (attributes: Attributes, decision: Decision, by?: AuthorizationMode): Decision => {
+    observed.note(attributes, decision.allowed ? by : undefined, cache.revision);
+    return decision;
+  };
   /** The first allow or deny wins. Undefined if `opinionOf` has no decision yet. */
   const decide = (
     attributes: Attributes,
@@ -69,15 +75,16 @@ export function createAuthorizer(
       if (webhook !== undefined) {
         const opinion = opinionOf(webhook);
         if (opinion === undefined) return undefined;
-        if (opinion.verdict !== "nothing") return { allowed: opinion.verdict === "allow", reason: opinion.reason };
+        if (opinion.verdict !== "nothing")
+          return observe(attributes, { allowed: opinion.verdict === "allow", reason: opinion.reason }, step.mode);
         if (opinion.reason !== "") ({ reason } = opinion);
       } else if (step.mode !== "Webhook") {
         const decision = decideBy(step.mode, attributes, rbac, node);
-        if (decision.allowed) return decision;
+        if (decision.allowed) return observe(attributes, decision, step.mode);
         if (decision.reason !== "") ({ reason } = decision);
       }
     }
-    return { allowed: false, reason };
+    return observe(attributes, { allowed: false, reason });
   };
   const ask = async (attributes: Attributes): Promise<Decision> => {
     const opinions = new Map<AccessWebhook, Opinion>();
@@ -124,7 +131,7 @@ function decideBy(
   }
 }
 
-const rbacResources = ["clusterrolebindings", "rolebindings", "clusterroles", "roles"] as const;
+export const rbacResources = ["clusterrolebindings", "rolebindings", "clusterroles", "roles"] as const;
 
 type RbacDecisions = {
   /** The collections of roles and bindings, and their revisions. */
@@ -184,12 +191,14 @@ function createRbacSource(cache: WatchCache): RbacSource {
 function aggregatedRules(role: KubeObject, all: readonly KubeObject[], seen = new Set<KubeObject>()): PolicyRule[] {
   if (seen.has(role)) return [];
   seen.add(role);
-  const selectors = objectsAt(role, "aggregationRule", "clusterRoleSelectors").map((selector) =>
-    selectorOf(selector as LabelSelector),
-  );
+  const selectors = aggregationSelectorsOf(role);
   if (selectors.length === 0) return rulesIn(role);
   const chosen = all.filter(({ metadata }) => selectors.some((selector) => selectorMatches(selector, metadata.labels)));
   return chosen.flatMap((other) => aggregatedRules(other, all, seen));
+}
+
+export function aggregationSelectorsOf(role: KubeObject): Selector[] {
+  return objectsAt(role, "aggregationRule", "clusterRoleSelectors").map((one) => selectorOf(one as LabelSelector));
 }
 
 /** Memoizes `build` until an object of the resource changes. */
@@ -205,7 +214,7 @@ function memo<T>(cache: WatchCache, resource: string, build: (objects: Iterable<
   };
 }
 
-function bindingOf(object: KubeObject): Binding {
+export function bindingOf(object: KubeObject): Binding {
   const ref = childAt(object, "roleRef");
   return {
     name: object.metadata.name ?? "",

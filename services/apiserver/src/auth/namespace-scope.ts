@@ -24,13 +24,13 @@ export async function holdsInAllNamespaces(authorizer: Authorizer, attributes: A
   return (await authorizer.ask({ ...attributes, namespace: "" })).allowed;
 }
 
-/** The revision from which the caller of a list or watch may read, if `revision` is before it. */
-export async function laterStartOf(
+/** Whether a list or watch at this revision would reach an earlier namespace, which its caller may not read. */
+export async function isOfEarlierNamespace(
   { authorizer, objects }: NamespaceScopeParts,
   { info, user }: RequestContext,
   revision: number,
-): Promise<number | undefined> {
+): Promise<boolean> {
   const created = info.underNamespace ? objects.inCache(namespaceKey(info.namespace))?.createRevision : undefined;
-  if (created === undefined || revision >= created) return undefined;
-  return (await holdsInAllNamespaces(authorizer, attributesOf(info, user))) ? undefined : created;
+  if (created === undefined || revision >= created) return false;
+  return !(await holdsInAllNamespaces(authorizer, attributesOf(info, user)));
 }

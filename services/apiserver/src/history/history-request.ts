@@ -4,7 +4,6 @@ import { AppError } from "@keelson/base";
 import type { EtcdClient } from "@keelson/feeds";
 import {
   builtinRef,
-  type History,
   isRecorded,
   keyOfRef,
   type ObjectRef,
@@ -16,28 +15,21 @@ import {
   type RecordingStatus,
   resolveWhen,
   resourceName,
-  type RevisionIndex,
   type Scope,
 } from "@keelson/history";
 import { first, flag } from "@keelson/rest";
-import type { Authorizer } from "../auth/authorizer.ts";
 import { nodeNameOf } from "../auth/node-authorizer.ts";
 import { listsRedactedPods } from "../auth/redacted-readers.ts";
-import { historyIndexWaitMs } from "../limits.ts";
+import { type PastParts, PastPermissions, readVerbs } from "../past/past-permissions.ts";
 import { attributesOf, type RequestContext } from "../request/request-context.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
-import type { ApiserverWorld } from "../world.ts";
+import { currentIndex } from "./current-index.ts";
 import type { LiveRevisions } from "./live-revisions.ts";
 import { taggedRevision } from "./tags.ts";
 
-export type HistoryRequestParts = {
-  readonly history: History;
-  readonly recording?: (() => RecordingStatus) | undefined;
+export type HistoryRequestParts = PastParts & {
   readonly store: EtcdClient;
-  readonly objects: ObjectStore;
-  readonly authorizer: Authorizer;
   readonly kinds: () => KindTable;
-  readonly world: Pick<ApiserverWorld, "clock">;
 };
 
 /** Parameters that cannot be parsed throw AppError `history.bad-request`. */
@@ -60,9 +52,11 @@ export class HistoryRequest {
     const { clock } = parts.world;
     const endMs = clock.monoMs() + context.settings.timeoutMs;
     const isLive = live?.extendIndex() === true;
+    const index = isLive ? parts.history.index : await currentIndex(parts);
+    const past = new PastPermissions(parts, context.user, index.revision);
     const reader = new Reader({
       source: isLive ? live.source : parts.history.source,
-      index: isLive ? parts.history.index : await currentIndex(parts),
+      index,
       kinds: parts.kinds(),
       showsSecrets: flag(context.query, "showSecrets"),
       nodeName: nodeNameOf(context.user),
@@ -74,6 +68,11 @@ export class HistoryRequest {
         if (isPodList && listsRedactedPods(context.user, nodeName)) return false;
         const about = { verb, group, resource, namespace, name, nodeName };
         return (await parts.authorizer.ask({ ...asked, ...about, version: "*", path: "", isHistory: true })).allowed;
+      },
+      past: {
+        permissionOf: ({ group, resource, namespace }, nodeName) =>
+          past.of({ verbs: readVerbs, group, resource, namespace, nodeName, isHistory: true }),
+        oldSecretsIn: (namespace) => past.oldSecretsIn(namespace),
       },
     });
     return new HistoryRequest(reader, context, parts);
@@ -159,22 +158,6 @@ export class HistoryRequest {
   revision(when: string, options: { readonly isStart?: boolean } = {}): Promise<number> {
     const tag = (name: string): Promise<number | undefined> => taggedRevision(this.store, name);
     return resolveWhen({ index: this.reader.index, nowMs: this.context.startedMs, tag }, when, options);
-  }
-}
-
-/** Throws AppError `history.indexing` if a long scan is under way, which could outlast the request. */
-async function currentIndex({ history, world }: HistoryRequestParts): Promise<RevisionIndex> {
-  const { promise: tooLong, reject } = Promise.withResolvers<never>();
-  const before = history.index.revision;
-  const timer = world.clock.after(historyIndexWaitMs, () => {
-    const { revision } = history.index;
-    const message = `the API server is indexing the history, and has reached revision ${revision}`;
-    if (revision !== before) reject(new AppError("history.indexing", message));
-  });
-  try {
-    return await Promise.race([history.catchUp(), tooLong]);
-  } finally {
-    timer.cancel();
   }
 }
 

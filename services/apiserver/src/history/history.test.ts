@@ -209,7 +209,7 @@ describe("a user who may read only one namespace", () => {
   const grant = (verbs: string[]) =>
     write("PUT", "/apis/rbac.authorization.k8s.io/v1/namespaces/default/roles/r", {
       metadata: { name: "r" },
-      rules: [{ apiGroups: [""], resources: ["*"], verbs }],
+      rules: [{ apiGroups: ["", "history.keelson.io"], resources: ["*"], verbs }],
     });
   beforeEach(async () => {
     await create("/api/v1/namespaces", "vault");
@@ -274,8 +274,9 @@ describe("a user who may read only one namespace", () => {
       expect(await errorOf(target, String(hidden))).toBe("404: revision X changed no object that you may read");
   });
 
-  it("sees a Secret's values only if they ask and may list it", async () => {
+  it("sees a Secret's earlier values only if they ask and may reveal them", async () => {
     const last = await test.store.revision();
+    await grant(["get", "list", "reveal"]);
     const about = "object=secret/s&namespace=default";
     const targets = [
       `changes?${about}&patch=true`,
@@ -294,9 +295,12 @@ describe("a user who may read only one namespace", () => {
       );
     expect(await shows("")).not.toContain(true);
     expect(await shows("&showSecrets=true")).not.toContain(false);
-    await grant(["get"]);
-    for (const target of [`changes?${about}&patch=true`, `blames?${about}`, `records?${about}`])
-      expect(JSON.stringify(await askHistory(test, `${target}&showSecrets=true`, bob))).not.toContain(btoa("hunter"));
+    await grant(["get", "list"]);
+    for (const target of [`changes?${about}&patch=true`, `blames?${about}`, `undoplans?revision=${last}`])
+      expect(JSON.stringify(await askHistory(test, `${target}&showSecrets=true`, bob))).not.toContain(btoa("hunter2"));
+    for (const target of [`records?${about}`, `states?until=${last - 1}`])
+      await expect(askHistory(test, `${target}&showSecrets=true`, bob)).rejects.toThrow(/^403.*oldsecrets/);
+    expect(JSON.stringify(await askHistory(test, "states?showSecrets=true", bob))).toContain(btoa("hunter3"));
     expect((await log(about, bob))[0]?.did).toBe("changed data.password");
   });
 

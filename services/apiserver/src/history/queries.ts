@@ -17,24 +17,35 @@ import {
   why,
   withContents,
 } from "@keelson/history";
+import { withheldWarning } from "@keelson/history/internal";
 import { badParameter, type HistoryRequest } from "./history-request.ts";
 
 export type Query = (request: HistoryRequest) => Promise<object>;
 
 /** By verb and resource. */
 export const queries: ReadonlyMap<string, Query> = new Map<string, Query>([
-  ["list changes", listChanges],
-  ["get changes", showChange],
+  ["list changes", warned(listChanges)],
+  ["get changes", warned(showChange)],
   ["get revisions", getRevision],
   ["list diffs", listDiffs],
-  ["list blames", getBlame],
-  ["list explanations", explain],
-  ["list diagnoses", diagnose],
+  ["list blames", warned(getBlame)],
+  ["list explanations", warned(explain)],
+  ["list diagnoses", warned(diagnose)],
   ["list undoplans", planUndo],
-  ["list events", listEvents],
+  ["list events", warned(listEvents)],
   ["list states", listState],
   ["list records", listRecords],
 ]);
+
+/** These queries answer with what the caller may read. The others are refused if a part is withheld. */
+function warned(query: Query): Query {
+  return async (request) => {
+    const answer = await query(request);
+    if (request.reader.lastWithheld === 0) return answer;
+    request.context.warnings.push(withheldWarning);
+    return { ...answer, warning: withheldWarning };
+  };
+}
 
 /** `revision` is the end of the range. Pass it as `until` with the continue token, or as `since` to a watch. */
 function listBody(items: readonly object[], revision: number, token: number | string | undefined): object {

@@ -200,6 +200,7 @@ describe("the plan names the pods that must restart", () => {
   const reading = (key: string): object => ({ env: [{ name: "A", valueFrom: { secretKeyRef: { name: "s", key } } }] });
 
   it("because they started with a value that is taken back", async () => {
+    const user = await userWith(["secrets", "oldsecrets"]);
     await create(secrets, "s", { data: { key: btoa("right"), other: btoa("same") } });
     for (const name of ["older", "restarted"]) await start(name, reading("key"));
     const change = await write("PATCH", `${secrets}/s`, valued("wrong"));
@@ -209,7 +210,7 @@ describe("the plan names the pods that must restart", () => {
     await start("mounted", {}, { volumes: [{ name: "v", secret: { secretName: "s" } }] });
     const plan = await planOf(change);
     expect(typesOf(plan)).toEqual(["all-keys", "mounted", "restarted"].map((name) => `restart pod/${name}`));
-    expect(typesOf(await planOf(change, await userWith(["secrets"])))).toEqual(["restart secret/s"]);
+    expect(typesOf(await planOf(change, user))).toEqual(["restart secret/s"]);
     expect(await apply(plan)).toMatchObject({ isDone: false });
   });
 

@@ -88,8 +88,8 @@ describe("a plan names what it destroys", () => {
   });
 
   it("and assumes the worst where the caller may not look", async () => {
-    const revision = await scaleUp();
-    expect(await destroyed(revision, await userWith(["statefulsets"]))).toEqual(["unknown statefulset/db"]);
+    const user = await userWith(["statefulsets"]);
+    expect(await destroyed(await scaleUp(), user)).toEqual(["unknown statefulset/db"]);
   });
 
   it("through the last pod of a Terminating claim, also if the caller may not list pods", async () => {

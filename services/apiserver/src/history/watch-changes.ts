@@ -2,6 +2,7 @@
 // at once.
 import { AppError, utf8 } from "@keelson/base";
 import { log } from "@keelson/history";
+import { withheldWarning } from "@keelson/history/internal";
 import { authenticate, type AuthenticatorOptions } from "../auth/authenticate.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import { historyWatchMs, historyWatchPauseMs, historyWatchPollMs } from "../limits.ts";
@@ -43,8 +44,9 @@ export async function watchChanges(parts: WatchChangesParts, context: RequestCon
       const until = request.reader.index.revision;
       const { items, last } = await log(request.reader, { ...query, ...(await request.scope()), after, until });
       for (const change of items) await send("ADDED", change);
+      const warning = request.reader.lastWithheld > after ? withheldWarning : undefined;
       after = last ?? until;
-      await send("BOOKMARK", { revision: after, lineage });
+      await send("BOOKMARK", { revision: after, lineage, warning });
       if (last === undefined) {
         await new Promise<void>((resolve) => void clock.after(historyWatchPauseMs, resolve));
         // A restored store may never reach the next revision.

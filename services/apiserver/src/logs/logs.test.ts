@@ -147,24 +147,38 @@ test("chunks of earlier releases, which do not name their namespace's UID, go by
     const lines = `${year}-01-31T12:00:00.000000000Z o ${pod}\n`;
     await stores[0]?.append(subjectOf(run, { controller: "", parent: "" }), encodeChunk({ header, lines }));
   }
-  const roleRef = { kind: "ClusterRole", name: "view" };
-  const body = { metadata: { name: "r" }, roleRef, subjects: [{ kind: "User", name: "ada" }] };
-  await send({ method: "POST", path: "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings", body });
+  for (const name of ["view", "system:past-reader"]) {
+    const body = {
+      metadata: { name },
+      roleRef: { kind: "ClusterRole", name },
+      subjects: [{ kind: "User", name: "ada" }],
+    };
+    await send({ method: "POST", path: "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings", body });
+  }
   expect(textsOf(await read("", { commonName: "ada", organizations: [] }))).toEqual(["new", "end"]);
   expect(textsOf(await read(""))).toEqual(["old", "new", "end"]);
 });
 
-test("the outline of a deleted pod has no labels from an earlier namespace of the same name", async () => {
-  const { stores, send, createPod, ship, remove } = await cluster();
-  await ship("a", [{ ...(await createPod("new", "a", { labels: { team: "a" } })), lines: line(1, "new") }]);
-  await remove("new");
-  const run = { namespace: "default", pod: "old", uid: "1", container: "app", restart: 0 };
-  const header = { ...run, namespaceUid: "earlier", node: "a", labels: { team: "b" }, defaultContainer: "app" };
-  await stores[0]?.append(subjectOf(run, { controller: "", parent: "" }), encodeChunk({ header, lines: line(1, "x") }));
-  const metadataOf = async (name: string): Promise<unknown> =>
-    (await send({ path: `${pods}/${name}`, headers: { "kubectl-command": "kubectl logs" } })).json()["metadata"];
-  expect(await metadataOf("new")).toMatchObject({ labels: { team: "a" } });
-  expect(await metadataOf("old")).toEqual({ namespace: "default", name: "old", uid: "1" });
+test("a deleted pod's log is only for those who could read it when the pod last existed", async () => {
+  const { send, createPod, ship, read, remove } = await cluster();
+  const ada = { commonName: "ada", organizations: [] };
+  const run = async (name: string, text: string, second: number): Promise<unknown> =>
+    ship("a", [{ ...(await createPod(name, "a", { labels: { team: text } })), lines: line(second, text) }]);
+  await run("early", "password", 1);
+  await run("reused", "first", 2);
+  await Promise.all([remove("early"), remove("reused")]);
+  await run("reused", "second", 3);
+  const roleRef = { kind: "ClusterRole", name: "view" };
+  const body = { metadata: { name: "r" }, roleRef, subjects: [{ kind: "User", name: "ada" }] };
+  await send({ method: "POST", path: "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings", body });
+  await remove("reused");
+  expect(textsOf(await read("", ada))).toEqual(["warning", "second", "end"]);
+  expect(textsOf(await read(""))).toEqual(["password", "first", "second", "end"]);
+  const asKubectl = { user: ada, headers: { "kubectl-command": "kubectl logs" } };
+  expect((await send({ path: `${pods}/early`, ...asKubectl })).code).toBe(404);
+  expect((await send({ path: `${pods}/early/log`, ...asKubectl })).code).toBe(404);
+  expect((await send({ path: `${pods}/reused/log`, ...asKubectl })).text()).toBe("second\n");
+  expect((await send({ path: `${pods}/reused`, ...asKubectl })).text()).not.toContain("team");
 });
 
 test("the search for a query's runs ends when its client leaves", async () => {

@@ -1,16 +1,13 @@
 // What the handlers of cluster logs share.
 import { type ChunkHeader, logTimeOf } from "@keelson/logs";
 import type { Attributes } from "@keelson/rest";
-import type { Authorizer } from "../auth/authorizer.ts";
 import { currentNamespace, holdsInAllNamespaces } from "../auth/namespace-scope.ts";
+import { anyName, type PastParts } from "../past/past-permissions.ts";
 import { attributesOf, type RequestContext } from "../request/request-context.ts";
-import type { ObjectStore } from "../storage/object-store.ts";
 import type { ApiserverWorld } from "../world.ts";
 
-export type LogsParts = {
+export type LogsParts = PastParts & {
   readonly world: Pick<ApiserverWorld, "clock" | "logStores">;
-  readonly authorizer: Authorizer;
-  readonly objects: ObjectStore;
   /** The number of open queries, by user. */
   readonly logReaders: Map<string, number>;
   readonly draining: () => boolean;
@@ -33,7 +30,7 @@ export async function logRightOf(
 ): Promise<{ readonly covers: LogRight } | { readonly denied: Attributes }> {
   const path = `/api/v1/namespaces/${info.namespace}/pods`;
   const pods = { ...attributesOf(info, user), group: "", version: "v1", resource: "pods", nodeName: "" };
-  const name = wanted.name || anyPod;
+  const name = wanted.name || anyName;
   const needed = [
     { ...pods, verb: "get", subresource: "log", name, path: `${path}/${name}/log` },
     ...(wanted.isSearch ? [{ ...pods, verb: "list", subresource: "", name: "", path }] : []),
@@ -54,6 +51,3 @@ export async function logRightOf(
       namespaceUid === undefined ? lastTime >= created : namespaceUid === namespace.uid,
   };
 }
-
-/** No pod can have this name, so a right to it is a right to all pods. A rule can name the empty name. */
-const anyPod = "(any)";

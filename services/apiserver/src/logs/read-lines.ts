@@ -9,8 +9,9 @@ import { logHeartbeatMs, logPermissionMs } from "../limits.ts";
 import type { Answer } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { commonHeaders } from "../request/respond.ts";
+import { DeletedPods } from "./deleted-pods.ts";
 import { entriesOf, type Reading, throwIfCancelled } from "./entries.ts";
-import { type LogRight, logRightOf, type LogsParts } from "./parts.ts";
+import { type LogRight, logRightOf, type LogsParts, type WantedPods } from "./parts.ts";
 
 export const lineParameters: ReadonlySet<string> = new Set([
   ...["pod", "uid", "workload", "labelSelector", "container"],
@@ -29,9 +30,14 @@ export async function readLines(parts: LogsParts, context: RequestContext, store
     grep: compileGrep(first(asked, "grep")),
   };
   if (follow && filter.until !== undefined) throw badParameter("follow cannot be combined with until");
-  const query = await LogQuery.open(stores(), await selectionOf(parts, context), filter);
+  const deleted = new DeletedPods(parts, context.user, wantedPodsOf(asked));
+  const query = await LogQuery.open(stores(), await selectionOf(parts, context, deleted), filter);
+  const warnings = query.silent.map((address) => `the log store ${address} does not answer; lines may be missing`);
+  if (deleted.hasWithheld)
+    warnings.push("the logs of some deleted pods are withheld, because you could not read them at the time");
+  const reading = { query, stores, tail, follow, limit: limit || Infinity, warnings };
   response.head(200, { ...commonHeaders(context), "content-type": "application/x-ndjson" }, { flush: true });
-  for await (const events of eventsOf(parts, context, { query, stores, tail, follow, limit: limit || Infinity }))
+  for await (const events of eventsOf(parts, context, reading))
     if (!response.write(utf8(events.map((event) => `${JSON.stringify(event)}\n`).join("")))) await response.drained();
   response.end();
   return { kind: "streamed" };
@@ -40,11 +46,10 @@ export async function readLines(parts: LogsParts, context: RequestContext, store
 async function* eventsOf(
   parts: LogsParts,
   context: RequestContext,
-  reading: Reading & { readonly limit: number },
+  reading: Reading & { readonly limit: number; readonly warnings: readonly string[] },
 ): AsyncGenerator<readonly object[], void> {
   const { clock } = parts.world;
-  for (const address of reading.query.silent)
-    yield [{ type: "warning", message: `the log store ${address} does not answer; lines may be missing` }];
+  for (const message of reading.warnings) yield [{ type: "warning", message }];
   let left = reading.limit;
   let liveMs = -Infinity;
   try {
@@ -70,7 +75,12 @@ function eventOf({ header: { pod, uid, container, restart, node }, line: { time,
   return { type: "line", time, pod, uid, container, restart, node, stream: tag === "e" ? "stderr" : "stdout", text };
 }
 
-async function selectionOf(parts: LogsParts, context: RequestContext): Promise<Selection> {
+function wantedPodsOf(query: Query): WantedPods {
+  const name = first(query, "pod");
+  return { name, isSearch: name === "" || first(query, "workload") !== "" || first(query, "labelSelector") !== "" };
+}
+
+async function selectionOf(parts: LogsParts, context: RequestContext, deleted: DeletedPods): Promise<Selection> {
   const { query, info, user } = context;
   const [pod, workload] = [first(query, "pod"), first(query, "workload")];
   if (workload !== "" && !/^[a-z0-9]+\/[^/]+$/.test(workload))
@@ -81,7 +91,7 @@ async function selectionOf(parts: LogsParts, context: RequestContext): Promise<S
   const labels = parseSelector(first(query, "labelSelector"));
   if (!labels.ok) throw badParameter(labels.message);
   const { clock } = parts.world;
-  const wanted = { name: pod, isSearch: pod === "" || workload !== "" || first(query, "labelSelector") !== "" };
+  const wanted = wantedPodsOf(query);
   let checked: { readonly right: ReturnType<typeof logRightOf>; readonly atMs: number } | undefined;
   // Checked again while following, so that revoking the permission ends the stream.
   const authorize = async (): Promise<LogRight> => {
@@ -100,7 +110,9 @@ async function selectionOf(parts: LogsParts, context: RequestContext): Promise<S
     ...{ namespace: info.namespace, pod, uid, container, workload },
     accepts: async (header, lastTime) => {
       throwIfCancelled(context);
-      return (await authorize())(header, lastTime) && selectorMatches(labels.selector, header.labels);
+      // The labels come last, or the warning would tell whether a withheld pod had them.
+      const isReadable = (await authorize())(header, lastTime) && (await deleted.allows(header));
+      return isReadable && selectorMatches(labels.selector, header.labels);
     },
   };
 }

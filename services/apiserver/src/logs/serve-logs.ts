@@ -19,6 +19,7 @@ const statuses: ReadonlyMap<string, readonly [number, StatusReason]> = new Map([
   ["logs.too-many", [400, "BadRequest"]],
   ["logs.forbidden", [403, "Forbidden"]],
   ["logs.cancelled", [504, "Timeout"]],
+  ["history.indexing", [503, "ServiceUnavailable"]],
   ["logs.unavailable", [503, "ServiceUnavailable"]],
 ]);
 

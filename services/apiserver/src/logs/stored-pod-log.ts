@@ -3,9 +3,9 @@ import { badRequest, parseTime } from "@keelson/api";
 import { AppError, utf8 } from "@keelson/base";
 import { type ChunkHeader, type Line, type LineFilter, LogQuery, logTimeOf, tailLinesMax } from "@keelson/logs";
 import { first, flag } from "@keelson/rest";
-import { currentNamespace } from "../auth/namespace-scope.ts";
 import { type Answer, answerFailure, answerObject } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
+import { DeletedPods } from "./deleted-pods.ts";
 import { entriesOf, throwIfCancelled } from "./entries.ts";
 import { logRightOf, type LogsParts } from "./parts.ts";
 
@@ -56,13 +56,11 @@ export async function outlineForKubectlLogs(parts: LogsParts, context: RequestCo
   const headers = await runsOf(parts, context, "");
   const [newest] = headers;
   if (newest === undefined) return undefined;
-  const { namespace, pod: name, uid, labels, node: nodeName, defaultContainer } = newest;
+  const { namespace, pod: name, uid, node: nodeName, defaultContainer } = newest;
   const names = new Set([defaultContainer, ...headers.map(({ container }) => container)]);
   const spec = { nodeName, containers: [...names].map((container) => ({ name: container })) };
-  // Labels are no part of a log, and the right to get pods may hold only in today's namespace of this name.
-  const isCurrent = newest.namespaceUid === currentNamespace(parts.objects, namespace)?.uid;
-  const metadata = { namespace, name, uid, ...(isCurrent && { labels }) };
-  return answerObject({ apiVersion: "v1", kind: "Pod", metadata, spec });
+  // It has only what each line of the log names too, so the permission to read the log covers it.
+  return answerObject({ apiVersion: "v1", kind: "Pod", metadata: { namespace, name, uid }, spec });
 }
 
 /** The runs of one pod, latest first. */
@@ -82,11 +80,13 @@ async function open(
   since: string,
 ): Promise<LogQuery | undefined> {
   const filter: LineFilter = { since, until: undefined, grep: () => true };
-  const right = await logRightOf(parts, context, { name: run.pod, isSearch: false });
+  const wanted = { name: run.pod, isSearch: false };
+  const right = await logRightOf(parts, context, wanted);
   if ("denied" in right) return undefined;
+  const deleted = new DeletedPods(parts, context.user, wanted);
   const accepts = async (header: ChunkHeader, lastTime: string): Promise<boolean> => {
     throwIfCancelled(context);
-    return right.covers(header, lastTime);
+    return right.covers(header, lastTime) && deleted.allows(header);
   };
   try {
     return await LogQuery.open(parts.world.logStores?.() ?? [], { ...run, workload: "", accepts }, filter);

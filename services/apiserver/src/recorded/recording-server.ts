@@ -43,7 +43,7 @@ export async function createRecordingServer(
     follower = await feedCache(server, server.world);
   };
   world.scope.onStop(() => follower?.stop());
-  world.scope.run("history", (scope) => followHistory(server.history, world.telemetry.logger, scope));
+  world.scope.run("history", (scope) => followHistory(server, world.telemetry.logger, scope));
   return async (request, response) => {
     const isHistory = request.method === "GET" && request.path.startsWith("/apis/history.keelson.io/");
     const needsObjects = !isHistory && !request.path.startsWith(announcementsPath);

@@ -1,21 +1,21 @@
 // LIST: one page of objects in the form the client asked for.
 import {
   badRequest,
+  expired,
   type FailureStatus,
   formatApiVersion,
   type Kind,
   type KubeObject,
-  resourceExpired,
   tableOf,
 } from "@keelson/api";
-import type { History } from "@keelson/history";
 import { decodeContinue, encodeContinue, first, parseListOptions, protobufMedia, type Shape } from "@keelson/rest";
-import { laterStartOf, type NamespaceScopeParts } from "../auth/namespace-scope.ts";
 import type { CachedObject } from "../cache/cached-object.ts";
 import { atVersion } from "../extensions/at-version.ts";
 import type { Conversions } from "../extensions/conversions.ts";
 import { listObjectsAtOnce } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
+import { whyWithheld } from "../past/ordinary-reads.ts";
+import type { PastParts } from "../past/past-permissions.ts";
 import { type Answer, answerFailure, answerObject } from "../request/answer.ts";
 import { formFor } from "../request/negotiate.ts";
 import type { RequestContext } from "../request/request-context.ts";
@@ -29,9 +29,8 @@ import { type Page, readNextPage, readPage, type ReadStateParts, requestedRevisi
 import { type ObjectSelector, selectorOf } from "./selectors.ts";
 
 export type ListParts = ReadStateParts &
-  NamespaceScopeParts & {
+  PastParts & {
     readonly conversions: Conversions;
-    readonly history: History;
     readonly hooksOf: HooksOf;
     readonly world: Pick<ApiserverWorld, "clock">;
   };
@@ -78,12 +77,13 @@ export async function readRequestedPage(
   const isList = context.info.verb !== "deletecollection";
   // Upstream deletes page by page, so a resource version selects exactly that state, as in a list with a limit.
   const wanted = requestedRevisionOf(isList ? options : { ...options, limit: 1 });
-  const past = token?.token.revision ?? (wanted.kind === "exact" ? wanted.revision : -1);
-  if (past > 0 && (await laterStartOf(parts, context, past)) !== undefined)
-    return { ok: false, status: resourceExpired() };
   // Only a list that says `Exact` reads the archive. A reflector resumes with a limit alone, and must get 410 like its
   // watch, or it would repeat both for ever.
   const isExact = isList && (token === undefined ? options.match === "Exact" : token.token.isExact === true);
+  const past = token?.token.revision ?? (wanted.kind === "exact" ? wanted.revision : -1);
+  const withheld = past > 0 ? await whyWithheld(parts, context, { kind, revision: past, isExact }) : undefined;
+  if (withheld !== undefined)
+    return { ok: false, status: expired(`The resourceVersion for the provided list is too old: ${withheld}.`) };
   const request = {
     past: isExact ? parts.history.source : undefined,
     kind,

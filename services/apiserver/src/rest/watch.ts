@@ -2,20 +2,20 @@
 // immediately, and a slow client delays only its own watch.
 import { text, utf8 } from "@keelson/base";
 import {
+  expired,
   type FailureStatus,
   formatApiVersion,
   invalid,
   type Kind,
   storagePrefix,
   tooManyRequests,
-  watchExpired,
 } from "@keelson/api";
 import { type ListOptions, type Negotiated, parseListOptions, type Shape } from "@keelson/rest";
-import { laterStartOf, type NamespaceScopeParts } from "../auth/namespace-scope.ts";
 import { collectionOf } from "../cache/collection-of.ts";
 import type { Collection } from "../cache/collection.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import { futureRevisionWaitMs, watchesMax, watchEventsPerTurn } from "../limits.ts";
+import { whyWithheld } from "../past/ordinary-reads.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import { type GzipResponse, gzipResponse } from "../request/gzip-response.ts";
 import { formFor } from "../request/negotiate.ts";
@@ -36,8 +36,7 @@ import { replayFromStore, type WatchReplayParts } from "./watch-replay.ts";
 
 export type WatchParts = WatchReplayParts &
   WatchEventsParts &
-  WatchFollowParts &
-  NamespaceScopeParts & {
+  WatchFollowParts & {
     readonly cache: WatchCache;
     readonly hooksOf: HooksOf;
     readonly objects: ObjectStore;
@@ -169,11 +168,15 @@ class WatchSession {
   async #fromRevision(revision: number): Promise<Answer> {
     // A revision of another server may be ahead of this cache for a moment.
     await this.#parts.cache.reached(revision, futureRevisionWaitMs);
-    const start = await laterStartOf(this.#parts, this.#context, revision);
-    if (start !== undefined) return this.#refuseStart(watchExpired(revision, start));
-    if (!(await this.#mayEndInside(revision))) return this.#from(revision, true);
-    this.#writer = withoutKnownEvents(this.#writer, revision, this.#collection);
-    return this.#from(revision - 1, true);
+    const after = (await this.#mayEndInside(revision)) ? revision - 1 : revision;
+    const withheld = await whyWithheld(this.#parts, this.#context, {
+      kind: this.#kind,
+      revision: after,
+      isExact: false,
+    });
+    if (withheld !== undefined) return this.#refuseStart(expired(`too old resource version: ${revision}: ${withheld}`));
+    if (after < revision) this.#writer = withoutKnownEvents(this.#writer, revision, this.#collection);
+    return this.#from(after, true);
   }
 
   /**

@@ -94,7 +94,8 @@ export function job(image: string): { spec: object } {
 /** A user who may do anything to these resources, and nothing else. */
 export async function userWith(resources: readonly string[]): Promise<Who> {
   const rbac = "/apis/rbac.authorization.k8s.io/v1/namespaces/default";
-  await create(`${rbac}/roles`, "r", { rules: [{ apiGroups: ["", "apps"], resources, verbs: ["*"] }] });
+  const apiGroups = ["", "apps", "history.keelson.io"];
+  await create(`${rbac}/roles`, "r", { rules: [{ apiGroups, resources, verbs: ["*"] }] });
   const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: "r" };
   await create(`${rbac}/rolebindings`, "r", { roleRef, subjects: [{ kind: "User", name: "bob" }] });
   return { user: { commonName: "bob", organizations: [] } };

@@ -2,26 +2,24 @@
 // scrapes. Every user may call the history API, so each is authorized here as the request that shows the same things today.
 import { type KindTable, numberAt } from "@keelson/api";
 import { AppError } from "@keelson/base";
+import { builtinRef } from "@keelson/history";
 import { type Attributes, first, forbiddenMessage } from "@keelson/rest";
-import type { Authorizer } from "../auth/authorizer.ts";
 import { currentNamespace, holdsInAllNamespaces } from "../auth/namespace-scope.ts";
 import { cachedNodes } from "../cache/cached-nodes.ts";
-import type { WatchCache } from "../cache/watch-cache.ts";
 import { metricsGroup } from "../catalog/metrics-kinds.ts";
 import { kubeletOf } from "../egress/kubelet.ts";
+import { indexIfAny, readableSinceMs } from "../past/deleted-objects.ts";
+import { type PastParts, PastPermissions, readVerbs } from "../past/past-permissions.ts";
 import { attributesOf, type RequestContext } from "../request/request-context.ts";
-import type { ObjectStore } from "../storage/object-store.ts";
 import { usageFromDatabase } from "./from-database.ts";
 import { type Kubelet, type KubeletsParts, usageFromKubelets } from "./from-kubelets.ts";
-import { parseUsageQuery, usageParameters } from "./usage-query.ts";
+import { parseUsageQuery, usageParameters, type UsageQuery } from "./usage-query.ts";
 
-export type UsageParts = KubeletsParts & {
-  readonly authorizer: Authorizer;
-  readonly cache: WatchCache;
-  readonly config: { readonly monitoring: { readonly databaseUrl: string | undefined } };
-  readonly kinds: () => KindTable;
-  readonly objects: ObjectStore;
-};
+export type UsageParts = KubeletsParts &
+  PastParts & {
+    readonly config: { readonly monitoring: { readonly databaseUrl: string | undefined } };
+    readonly kinds: () => KindTable;
+  };
 
 /** Throws AppError `history.bad-request` or `history.forbidden`. */
 export async function readUsage(parts: UsageParts, context: RequestContext): Promise<object> {
@@ -33,6 +31,7 @@ export async function readUsage(parts: UsageParts, context: RequestContext): Pro
   const query = (await holdsInAllNamespaces(parts.authorizer, asked))
     ? parsed
     : { ...parsed, notBeforeMs: currentNamespace(parts.objects, namespace)?.createdMs ?? Infinity };
+  const notBeforeMsOf = await startsOfSeries(parts, context, query);
   const axis = { stepMs: query.stepMs, timesMs: query.timesMs };
   const { databaseUrl } = parts.config.monitoring;
   let why = "There is no metrics database";
@@ -42,7 +41,7 @@ export async function readUsage(parts: UsageParts, context: RequestContext): Pro
         source: "database",
         note: "",
         ...axis,
-        ...(await usageFromDatabase(parts.world, databaseUrl, query)).result(),
+        ...(await usageFromDatabase(parts.world, databaseUrl, query)).result(notBeforeMsOf),
       };
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
@@ -50,7 +49,20 @@ export async function readUsage(parts: UsageParts, context: RequestContext): Pro
   }
   const { table, notes } = await usageFromKubelets(parts, kubeletsOf(parts), query, () => context.response.closed);
   const note = [`${why}, so only the last 15 minutes are known.`, ...notes].join(" ");
-  return { source: "recent", note, ...axis, ...table.result() };
+  return { source: "recent", note, ...axis, ...table.result(notBeforeMsOf) };
+}
+
+/** The usage of a deleted pod or node is readable only for a user who could read it when that last existed. */
+async function startsOfSeries(
+  parts: UsageParts,
+  { user }: RequestContext,
+  { resource, namespace }: UsageQuery,
+): Promise<(name: string) => number> {
+  const permissions = new PastPermissions(parts, user);
+  if (!(await permissions.wholePastIn(namespace)).isEmpty) return () => -Infinity;
+  const permission = await permissions.of({ verbs: readVerbs, group: metricsGroup, resource, namespace });
+  const index = await indexIfAny(parts);
+  return (name) => readableSinceMs(parts, builtinRef(resource, namespace, name), { index, held: permission(name) });
 }
 
 /** In the format of Prometheus' HTTP service discovery. */

@@ -128,12 +128,20 @@ export class UsageTable {
     return series;
   }
 
-  /** The series that use the most memory, in the order of their names, and the sum of all. */
-  result(): { series: readonly UsageSeries[]; total: Omit<UsageSeries, "name">; omitted: number } {
+  /**
+   * The series that use the most memory, in the order of their names, and the sum of all. `notBeforeMsOf` is like the
+   * query's `notBeforeMs`, for one pod or node.
+   */
+  result(notBeforeMsOf: (name: string) => number): {
+    series: readonly UsageSeries[];
+    total: Omit<UsageSeries, "name">;
+    omitted: number;
+  } {
     const total = this.#empty();
     const { timesMs, stepMs, notBeforeMs = -Infinity } = this.#query;
-    const tooEarly = timesMs.filter((endMs) => endMs - Math.max(stepMs, usageLookbackMs) < notBeforeMs).length;
     const ranked = [...this.#series].flatMap(([key, series]) => {
+      const startMs = Math.max(notBeforeMs, notBeforeMsOf(series.name));
+      const tooEarly = timesMs.filter((endMs) => endMs - Math.max(stepMs, usageLookbackMs) < startMs).length;
       for (const values of [series.cpuCores, series.memoryBytes]) values.fill(null, 0, tooEarly);
       for (const field of ["cpuCores", "memoryBytes"] as const)
         for (const [index, value] of series[field].entries()) if (value !== null) addTo(total[field], index, value);

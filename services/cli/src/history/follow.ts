@@ -39,6 +39,7 @@ export async function* followChanges(
           continue;
         }
         yield* pending.splice(0);
+        connection.warn(textAt(event, "object", "warning"));
         since = Number(textAt(event, "object", "revision"));
         lineage = textAt(event, "object", "lineage");
         if (type === "RESET") yield { type: "reset", revision: since };

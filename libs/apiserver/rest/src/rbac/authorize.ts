@@ -65,6 +65,10 @@ export function rulesFor(user: UserInfo, namespace: string, source: RbacSource):
   return all;
 }
 
+export function bindsUser({ subjects, namespace }: Binding, user: UserInfo): boolean {
+  return subjects.some((subject) => subjectIs(subject, user, namespace));
+}
+
 function* grants(user: UserInfo, namespace: string, source: RbacSource): Iterable<Grant> {
   for (const binding of source.clusterBindings()) yield* grantOf(binding, user, "", source);
   if (namespace === "") return;

@@ -49,6 +49,9 @@ const userRoles: readonly BootstrapRole[] = [
   },
   // The history API shows only the objects that its caller may get.
   { name: "system:history-reader", rules: [on("get list watch", "history.keelson.io", "*")] },
+  // With it, a user also sees the versions that they could not read at the time, and the earlier values of Secrets.
+  { name: "system:past-reader", rules: [on("reveal", "history.keelson.io", "oldsecrets past")] },
+  { name: "system:old-secrets-reader", rules: [on("reveal", "history.keelson.io", "oldsecrets")] },
   // Readers of the event log need the random ID of the store.
   { name: "system:lineage-reader", rules: [paths("/controlplane/lineage")] },
   // The logs API requires pods/log of its readers, and takes from a node only the logs of its own pods.
@@ -210,7 +213,10 @@ const componentRoles: readonly BootstrapRole[] = [
   { name: "system:kube-aggregator", rules: [on(read, "core", "endpoints services")] },
   {
     name: "system:kube-dns",
-    rules: [on("list watch", "core", "endpoints services"), on("list watch", "discovery.k8s.io", "endpointslices")],
+    rules: [
+      on("list watch", "core", "endpoints nodes services"),
+      on("list watch", "discovery.k8s.io", "endpointslices"),
+    ],
   },
   {
     // For components that run outside the pod network and publish their own Service.

@@ -8,6 +8,7 @@ import { keyOfRef, type ObjectRef, resourceName } from "../object-ref.ts";
 import { isSecret } from "../presentation.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
+import { oldSecretsPermission, withheldError } from "../withheld.ts";
 import type { ClusterScope } from "./cluster-scope.ts";
 import type { ChangePage, Entry, EntryChange, FeedView, SnapshotPage } from "./feed.ts";
 import {
@@ -18,7 +19,7 @@ import {
   snapshotPageObjects,
 } from "./limits.ts";
 
-/** Throws AppError `history.forbidden` unless the caller may list everything in the scope. */
+/** Throws AppError `history.forbidden` unless the caller may list everything in the scope, and may follow it. */
 export async function clusterView(reader: Reader, scope: ClusterScope, lineage: string): Promise<FeedView> {
   const head = reader.index.revision;
   if (scope.hasAllKinds && !(await reader.mayReadEverything()))
@@ -28,6 +29,7 @@ export async function clusterView(reader: Reader, scope: ClusterScope, lineage: 
     const where = denied.namespace === "" ? "at the cluster scope" : `in the namespace "${denied.namespace}"`;
     throw new AppError("history.forbidden", `you may not list ${resourceName(denied)} ${where}`);
   }
+  await requireEarlierVersions(reader, scope);
   return {
     lineage,
     head,
@@ -38,9 +40,21 @@ export async function clusterView(reader: Reader, scope: ClusterScope, lineage: 
   };
 }
 
+/** Each change has the version that it replaced, and a Secret may have changed again when its event is sent. */
+async function requireEarlierVersions(reader: Reader, scope: ClusterScope): Promise<void> {
+  for (const collection of scope.collections)
+    if ((await reader.readableSince(collection)) === Infinity)
+      throw withheldError(`a feed of ${resourceName(collection)}`);
+  if (!reader.showsSecrets) return;
+  const namespaces = scope.hasAllKinds ? [""] : scope.collections.filter(isSecret).map(({ namespace }) => namespace);
+  for (const namespace of namespaces)
+    if (!(await reader.maySeeOldSecrets(namespace)))
+      throw new AppError("history.forbidden", `a feed with the values of Secrets needs ${oldSecretsPermission}`);
+}
+
 /** A right within a namespace does not reach back before that namespace's creation, so the reader's revision counts. */
 async function firstUnreadable(reader: Reader, { collections }: ClusterScope): Promise<ObjectRef | undefined> {
-  for (const collection of collections) if (!(await reader.mayRead(collection))) return collection;
+  for (const collection of collections) if (!(await reader.mayList(collection))) return collection;
   return undefined;
 }
 
@@ -56,6 +70,7 @@ async function readSnapshot(reader: Reader, scope: ClusterScope, after: string):
   for (const prefix of scope.prefixes.filter((one) => one > after || after.startsWith(one))) {
     const limit = snapshotPageObjects - entries.length;
     const { found, last } = await reader.page(prefix, { after, revision, limit, mayEndEarly: true });
+    if (reader.lastWithheld > 0) return undefined;
     for (const { ref, object } of found.filter((one) => scope.includes(one.ref) && scope.selects(one.object))) {
       const shown = await reader.present(ref, { before: undefined, after: object });
       entries.push({ key: utf8(keyOfRef(ref)), names: { ref }, after: shown.after });
@@ -86,7 +101,7 @@ async function readChanges(
     const fitting = at === 0 ? firstBatchChanges : Math.ceil(((pageValueBytesMax - bytes) * at) / Math.max(1, bytes));
     const batch = rows.slice(at, endOfRevision(rows, at + Math.min(readBatch, fitting)));
     const loaded = await reader.load(batch);
-    // The store has dropped a revision since the index was last updated.
+    // A change is withheld, or the store has dropped its revision since the index was last updated.
     if (loaded.length < batch.length) return undefined;
     for (const change of loaded) {
       const selected = selectedChange(scope, change);

@@ -3,12 +3,12 @@ import { plainRef, tidy } from "../change.ts";
 import { fieldChanges } from "../diff/field-changes.ts";
 import { mayLackRenewals, renewTimePath } from "../heartbeats.ts";
 import { withoutFields } from "../json.ts";
-import { pageBytesMax, pageReadsMax, pageRowsMax, readBatch } from "../limits.ts";
+import { pageBytesMax, pageReadsMax, readBatch } from "../limits.ts";
 import { displayName, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import type { Versions } from "../presentation.ts";
 import type { Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
-import { batchesOf } from "./page.ts";
+import { withheldError } from "../withheld.ts";
 import { isRoutine, type Range, rowsForward, type Scope } from "./scope.ts";
 import type { StoredObject } from "./state.ts";
 
@@ -39,7 +39,7 @@ export async function diff(
 ): Promise<{ readonly items: readonly ObjectDiff[]; readonly next: number | undefined }> {
   const isWanted = (row: Row): boolean =>
     query.isAll || (!row.isStatus && (query.object !== undefined || !isRoutine(row.ref)));
-  const all = await visibleSpansOf(reader, Iterator.from(rowsForward(reader.index, query, query)).filter(isWanted));
+  const all = await spansOf(reader, Iterator.from(rowsForward(reader.index, query, query)).filter(isWanted));
   const spans = all.filter(({ first }) => first.revision >= query.start);
   const workMax = reader.work + pageReadsMax;
   const items: ObjectDiff[] = [];
@@ -47,7 +47,7 @@ export async function diff(
   while (at < spans.length && items.length < query.limit && reader.work < workMax && bytes < pageBytesMax) {
     let end = Math.min(at + readBatch, spans.length);
     while (end < spans.length && spans[end]?.first.revision === spans[end - 1]?.first.revision) end++;
-    for (const { ref, size, ...versions } of await loadSpans(reader, spans.slice(at, end))) {
+    for (const { ref, size, ...versions } of await loadSpans(reader, spans.slice(at, end), query)) {
       const known = mayLackRenewals(reader.index, ref, query.after) ? withoutRenewTime(versions) : versions;
       const ordered = query.isReversed ? { before: known.after, after: known.before } : known;
       items.push(...diffOf(ref, await reader.present(ref, ordered), query));
@@ -83,25 +83,46 @@ function diffOf(ref: ObjectRef, versions: Versions, { isAll }: { readonly isAll:
   return fields.length === 0 ? [] : [{ object: displayName(ref), ref, fields, before, after }];
 }
 
-/** Of the rows that the caller may see, oldest first. Objects that were created and deleted within them are left out. */
-export async function visibleSpansOf(reader: Reader, rows: Iterable<Row>): Promise<readonly Span[]> {
+/**
+ * Of the rows that the caller may see or that are withheld, oldest first. Objects that were created and deleted within
+ * them are left out.
+ */
+export async function spansOf(reader: Reader, rows: Iterable<Row>): Promise<readonly Span[]> {
   const spans = new Map<string, Span>();
-  for (const batch of batchesOf(rows, pageRowsMax))
-    for (const row of await reader.visible(batch))
+  for (const row of rows)
+    if (reader.expectedIfDecided(row) ?? (await reader.expects(row)))
       spans.set(row.key, { first: spans.get(row.key)?.first ?? row, last: row });
   return [...spans.values()].filter(({ first, last }) => first.type !== "create" || last.type !== "delete");
 }
 
-/** Each readable object before its first change and after its last. */
-export async function loadSpans(
-  reader: Reader,
-  spans: readonly Span[],
-): Promise<readonly (Versions & { readonly ref: ObjectRef; readonly size: number })[]> {
+type Ends = Versions & { readonly ref: ObjectRef; readonly size: number };
+
+/** Each object at both ends of the range. Throws AppError `history.forbidden` if one of those versions is withheld. */
+export async function loadSpans(reader: Reader, spans: readonly Span[], range: Range): Promise<readonly Ends[]> {
   const loaded = await reader.load(spans.flatMap(({ first, last }) => (first === last ? [first] : [first, last])));
   const byRow = new Map(loaded.map((change) => [change.row.id, change]));
-  return spans.flatMap((span) => {
+  const found: Ends[] = [];
+  for (const span of spans) {
+    const ref = plainRef(span.first.ref);
     const [first, last] = [byRow.get(span.first.id), byRow.get(span.last.id)];
-    if (first === undefined || last === undefined) return [];
-    return { ref: plainRef(span.first.ref), before: first.before, after: last.after, size: last.bytes };
-  });
+    if (first !== undefined && last !== undefined)
+      found.push({ ref, before: first.before, after: last.after, size: last.bytes });
+    else found.push(await readEnds(reader, span, range));
+  }
+  return found;
+}
+
+/** A change is withheld if either of its versions is, and the one that the range needs may be the other. */
+async function readEnds(reader: Reader, { first, last }: Span, { after, until }: Range): Promise<Ends> {
+  const ref = plainRef(first.ref);
+  const read = async (revision: number): Promise<Versions["after"]> => {
+    if (await reader.at(revision).mayGet(ref)) return reader.get(ref, revision);
+    throw withheldError(`the state of revision ${revision}`);
+  };
+  const { bytes } = reader;
+  const versions = {
+    before: first.type === "create" ? undefined : await read(after),
+    after: last.type === "delete" ? undefined : await read(until),
+  };
+  return { ref, ...versions, size: reader.bytes - bytes };
 }

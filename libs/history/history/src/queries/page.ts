@@ -14,12 +14,14 @@ export type PageQuery = {
   readonly rows: Iterable<Row>;
   readonly isWanted: (row: Row) => boolean;
   readonly limit: number;
+  /** Called with each wanted row that is withheld. */
+  readonly onWithheld?: (row: Row) => void;
 };
 
 /** `itemOf` returns undefined for a change that the page leaves out. A page never ends inside a revision. */
 export async function fillPage<Item>(
   reader: Reader,
-  { rows, isWanted, limit }: PageQuery,
+  { rows, isWanted, limit, onWithheld }: PageQuery,
   itemOf: (change: LoadedChange) => Promise<Item | undefined>,
 ): Promise<Page<Item>> {
   const items: Item[] = [];
@@ -44,6 +46,7 @@ export async function fillPage<Item>(
       if (items.length >= limit || isExhausted || bytes >= pageBytesMax) return { items, last };
     }
     if (isVisible) batch.push(row);
+    else if (onWithheld !== undefined && isWanted(row) && (await reader.expects(row))) onWithheld(row);
     last = row.revision;
   }
   await flush();

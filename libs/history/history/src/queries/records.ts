@@ -6,6 +6,7 @@ import { isLease } from "../heartbeats.ts";
 import type { ObjectRef } from "../object-ref.ts";
 import type { Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
+import { withheldError } from "../withheld.ts";
 import { fillPage, type Page } from "./page.ts";
 import { candidatesForward, isInScope, type Range, type Scope } from "./scope.ts";
 import { storedObject } from "./state.ts";
@@ -18,14 +19,17 @@ export type ChangeRecord = {
   readonly object?: JsonObject;
 };
 
-/** Oldest first, without renewals of Leases. */
+/** Oldest first, without renewals of Leases. Throws AppError `history.forbidden` if a change is withheld. */
 export function records(
   reader: Reader,
   query: Scope & Range & { readonly limit: number },
 ): Promise<Page<ChangeRecord>> {
   const rows = candidatesForward(reader.index, query, query);
   const isWanted = ({ ref, type }: Row): boolean => isInScope(query, ref) && (type !== "update" || !isLease(ref));
-  return fillPage(reader, { rows, isWanted, limit: query.limit }, async (loaded) => {
+  const onWithheld = (): never => {
+    throw withheldError("this range of changes");
+  };
+  return fillPage(reader, { rows, isWanted, limit: query.limit, onWithheld }, async (loaded) => {
     const { revision, ref, because, cause: parent } = await changeOf(reader, loaded);
     const { parent: _parent, why: _why, ...rest } = loaded.cause;
     const cause = { ...rest, ...(because === "" ? {} : { why: because }), ...(parent && { parent: parent.revision }) };

@@ -1,11 +1,13 @@
 // All objects at one revision, page by page: the input of `fork`, `export` and `replay`. It reads only the ranges of
 // keys that the caller may list, so neither its work nor its continue token depends on hidden objects.
 import { isStored, type JsonObject } from "@keelson/api";
+import { AppError } from "@keelson/base";
 import { pageReadsMax } from "../limits.ts";
-import { keyOfRef, type ObjectRef, refOfKind } from "../object-ref.ts";
+import { displayName, keyOfRef, type ObjectRef, refOfKind } from "../object-ref.ts";
 import { isSecret, mapSecretValues, withoutCopies } from "../presentation.ts";
 import type { Found, Reader } from "../reader.ts";
 import { lacksValues } from "../recording/unrecorded-values.ts";
+import { oldSecretsPermission, withheldError } from "../withheld.ts";
 
 export type StoredObject = { readonly ref: ObjectRef; readonly object: JsonObject };
 
@@ -20,13 +22,17 @@ export type StateQuery = {
   readonly limit: number;
 };
 
-/** In key order. A Secret whose values the caller may not see has its keys, with empty values. */
+/**
+ * In key order. Unless the caller asked for their values, Secrets have their keys, with empty values. Throws AppError
+ * `history.forbidden` if an object or a value is withheld.
+ */
 export async function state(
   present: Reader,
   query: StateQuery,
 ): Promise<{ readonly items: readonly StoredObject[]; readonly last: string | undefined }> {
   const reader = present.at(query.revision);
   const { found, last } = await readPage(reader, query);
+  if (reader.lastWithheld > 0) throw withheldError(`the state of revision ${query.revision}`);
   return { items: await Promise.all(found.map((one) => storedObject(reader, one))), last };
 }
 
@@ -34,6 +40,8 @@ export async function state(
 export async function storedObject(reader: Reader, { ref, object }: StoredObject): Promise<StoredObject> {
   const hasValues = !(isSecret(ref) && lacksValues(object)) && (await reader.maySeeValues(ref));
   if (hasValues) return { ref, object };
+  if (reader.showsSecrets && !lacksValues(object))
+    throw new AppError("history.forbidden", `the earlier values of ${displayName(ref)} need ${oldSecretsPermission}`);
   const past = await reader.secretPast(ref, { before: undefined, after: object });
   return { ref, object: mapSecretValues(withoutCopies(object, past), () => "") };
 }
@@ -76,11 +84,11 @@ async function listablePrefixes(
   resource: ObjectRef,
   allNamespaces: () => Promise<readonly string[]>,
 ): Promise<readonly string[]> {
-  if (await reader.mayRead(resource)) return [keyOfRef(resource)];
+  if (await reader.mayList(resource)) return [keyOfRef(resource)];
   const isClusterScoped = reader.kinds.preferred(resource.group, resource.resource)?.namespaced === false;
   if (isClusterScoped || resource.namespace !== "") return [];
   const prefixes: string[] = [];
   for (const namespace of await allNamespaces())
-    if (await reader.mayRead({ ...resource, namespace })) prefixes.push(keyOfRef({ ...resource, namespace }));
+    if (await reader.mayList({ ...resource, namespace })) prefixes.push(keyOfRef({ ...resource, namespace }));
   return prefixes.toSorted();
 }

@@ -14,7 +14,7 @@ import { withField } from "../json.ts";
 import { readBatch } from "../limits.ts";
 import { builtinRef, displayName, isResource, keyOfRef, type ObjectRef, refOfKind } from "../object-ref.ts";
 import { isOwnedBy, uidOf } from "../owners.ts";
-import { loadSpans, visibleSpansOf } from "../queries/diff.ts";
+import { spansOf } from "../queries/diff.ts";
 import { isInScope } from "../queries/scope.ts";
 import type { Found, Reader } from "../reader.ts";
 import { deletesDependents, type Planned, referredBy, uidIn } from "./planner.ts";
@@ -218,8 +218,13 @@ export class Aftermath {
       .forward(since, reader.revision)
       .filter(({ ref, isStatus }) => ref.namespace !== "" && !isStatus && !isReplaceable(ref));
     const uids = new Set(scoped.map(({ object }) => uidOf(object)));
-    const spans = await loadSpans(reader, await visibleSpansOf(reader, rows));
-    return spans.filter(({ after }) => isOwnedBy(after, uids)).map(({ ref }) => ref);
+    const lasts = (await spansOf(reader, rows)).map(({ last }) => last).filter(({ type }) => type !== "delete");
+    const loaded = new Map((await reader.load(lasts)).map(({ row, after }) => [row.id, after]));
+    const dependents: ObjectRef[] = [];
+    // An object can be read even if its last change is withheld.
+    for (const { id, ref } of lasts)
+      if (isOwnedBy(loaded.get(id) ?? (await reader.get(ref)), uids)) dependents.push(ref);
+    return dependents;
   }
 }
 

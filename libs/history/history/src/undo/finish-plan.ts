@@ -2,6 +2,7 @@
 import { listAt, textAt } from "@keelson/api";
 import type { Change } from "../change.ts";
 import { isResource } from "../object-ref.ts";
+import { withheldError } from "../withheld.ts";
 import { planAdoptions } from "./adoptions.ts";
 import { Aftermath } from "./aftermath.ts";
 import { deletionOf } from "./deletion.ts";
@@ -28,6 +29,7 @@ type Undo = PlanOptions & {
   readonly start: number;
 };
 
+/** Throws AppError `history.forbidden` if the plan would rest on a part of what happened since `start`. */
 export async function finishPlan(planner: Planner, { reason, changes, start, mayDeleteData }: Undo): Promise<UndoPlan> {
   await compareSuccessors(planner);
   const adoptions = await planAdoptions(planner, start);
@@ -44,6 +46,8 @@ export async function finishPlan(planner: Planner, { reason, changes, start, may
   const aftermath = await Aftermath.of(planner.reader, planner.planned);
   await noteRestarts(planner, aftermath, start);
   const destroys = await lossesOf(planner, aftermath, adoptions);
+  // What is withheld before `start` is like what has left the history, with which every plan must reckon.
+  if (planner.reader.lastWithheld > start) throw withheldError("this undo");
   const { conflicts, notes } = planner;
   const plan = { reason, changes, steps: inOrder(planner.planned), conflicts, notes, destroys };
   assertSafeSteps(plan.steps);

@@ -20,6 +20,7 @@ import { ownerOf, uidOf } from "../owners.ts";
 import { hideSecretValues, isSecret, type Versions } from "../presentation.ts";
 import type { Found, Reader } from "../reader.ts";
 import { lacksValues } from "../recording/unrecorded-values.ts";
+import { oldSecretsPermission } from "../withheld.ts";
 import type { Conflict, CreateStep, Links, Note, NoteType, Replacement, UndoStep, UpdateStep } from "./plan.ts";
 import { isRetained, withRetain } from "./reclaim-policy.ts";
 import { bodyOf, hasFinished, isDefaultAccount, isSnapshot, progressOf, withoutAllocations } from "./restorable.ts";
@@ -288,7 +289,7 @@ export class Planner {
     if (lost !== undefined) return `its earlier contents ${lostText[lost]}`;
     return (await this.reader.maySeeValues(ref, oldest))
       ? undefined
-      : "reading its earlier values needs the verb list on it";
+      : `reading its earlier values needs ${oldSecretsPermission}`;
   }
 }
 

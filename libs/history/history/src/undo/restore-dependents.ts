@@ -5,7 +5,7 @@ import { commandGapMs } from "../limits.ts";
 import { whyLost } from "../lost-version.ts";
 import { builtinRef, isCustom, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { isOwnedBy, uidOf } from "../owners.ts";
-import { loadSpans, visibleSpansOf } from "../queries/diff.ts";
+import { loadSpans, spansOf } from "../queries/diff.ts";
 import { isRoutine, rowsForward } from "../queries/scope.ts";
 import { startsDeletion } from "../queries/why.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
@@ -37,7 +37,7 @@ export async function restoreDeleted(planner: Planner, deleted: readonly LoadedC
     const rows = Iterator.from(rowsForward(reader.index, scope, range)).filter(
       (one) => one.key !== row.key && !isRoutine(one.ref),
     );
-    for (const { ref, before, after } of await loadSpans(reader, await visibleSpansOf(reader, rows)))
+    for (const { ref, before, after } of await loadSpans(reader, await spansOf(reader, rows), range))
       if (before !== undefined && !isTerminating(before) && (after === undefined || isTerminating(after)))
         await restore(ref, before);
     if (!(await reader.mayReadEverything()))

@@ -10,6 +10,7 @@ import { commandChanges, loadRevision } from "../queries/show.ts";
 import { startsDeletion } from "../queries/why.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import { checkFoundCreation } from "../recording/found-creation.ts";
+import { withheldError } from "../withheld.ts";
 import { returnToEarlier } from "./earlier-object.ts";
 import { finishPlan } from "./finish-plan.ts";
 import { checkHelmRun, isHookRun } from "./helm-run.ts";
@@ -23,6 +24,8 @@ import { restoreDeleted, restoreScaledClaims } from "./restore-dependents.ts";
 
 export async function planUndoCommand(reader: Reader, revision: number, options: PlanOptions = {}): Promise<UndoPlan> {
   const changes = await commandChanges(reader, await requestOf(reader, await loadRevision(reader, revision)));
+  // Nothing but the command has been read so far.
+  if (reader.lastWithheld > 0) throw withheldError("this undo");
   if (changes.length > undoObjectsMax) throw tooLarge();
   const planner = new Planner(reader);
   const deleted: LoadedChange[] = [];
@@ -57,7 +60,11 @@ function withoutSecretValues(change: LoadedChange): LoadedChange {
 async function requestOf(reader: Reader, change: LoadedChange): Promise<LoadedChange> {
   if (change.row.type !== "delete" || !isTerminating(change.before)) return change;
   const earlier = reader.index.changesOf(change.row.key).filter((row) => row.id < change.row.id && !row.isStatus);
-  return (await reader.load([...earlier.take(relatedObjectsMax)])).find(startsDeletion) ?? change;
+  for (const row of earlier.take(relatedObjectsMax)) {
+    const [loaded] = await reader.load([row]);
+    if (loaded !== undefined && startsDeletion(loaded)) return loaded;
+  }
+  return change;
 }
 
 /** `kubectl replace --force` deletes and creates, which counts as one edit. */

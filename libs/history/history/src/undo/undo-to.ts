@@ -5,7 +5,7 @@ import { undoObjectsMax } from "../limits.ts";
 import { whyLost } from "../lost-version.ts";
 import { displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
-import { loadSpans, visibleSpansOf } from "../queries/diff.ts";
+import { loadSpans, spansOf } from "../queries/diff.ts";
 import { isRoutine, rowsForward, withContents } from "../queries/scope.ts";
 import type { Found, Reader } from "../reader.ts";
 import { checkFoundCreation } from "../recording/found-creation.ts";
@@ -31,13 +31,14 @@ export async function planUndoTo(
   const planner = new Planner(reader);
   const scope = withContents({ object: target, namespace: "" });
   const isTarget = (ref: ObjectRef): boolean => keyOfRef(ref) === keyOfRef(target);
-  const rows = Iterator.from(rowsForward(reader.index, scope, { after: revision, until: reader.index.revision }));
-  const spans = await visibleSpansOf(
+  const range = { after: revision, until: reader.index.revision };
+  const rows = Iterator.from(rowsForward(reader.index, scope, range));
+  const spans = await spansOf(
     reader,
     rows.filter((row) => !row.isStatus && (isTarget(row.ref) || !isRoutine(row.ref))),
   );
   if (spans.length > undoObjectsMax) throw tooLarge();
-  for (const { ref, before, after } of await loadSpans(reader, spans)) {
+  for (const { ref, before, after } of await loadSpans(reader, spans, range)) {
     const earlier = isTerminating(before) ? undefined : before;
     const isSame = uidOf(earlier) === uidOf(after);
     if (!isTarget(ref) && isDerived(ref, earlier ?? after ?? {})) {
