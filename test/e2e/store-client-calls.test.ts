@@ -22,13 +22,6 @@ const untilAborted = (signal: AbortSignal) =>
 /** Returns a call's result, or the code of its error. */
 const outcomeOf = <T>(call: Promise<T>) => call.catch((error: { code: string }) => error.code);
 
-/** Returns the library's warnings until the end of the test. Each is given only once in a process. */
-function recordWarnings(): () => readonly string[] {
-  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
-  onTestFinished(() => warn.mockRestore());
-  return () => warn.mock.calls.map(([message]) => String(message));
-}
-
 async function first<T>(items: AsyncIterable<T>): Promise<T | undefined> {
   for await (const item of items) return item;
   return undefined;
@@ -130,7 +123,7 @@ for (const [server, command] of Object.entries({ Keelson: [process.execPath, sto
     test("a mistake in the arguments is rejected by name, and writes nothing", async () => {
       const success = [{ put: "mistake", value: "" }];
       const attempt = (transaction: object, options = {}) => store.transaction({ success, ...transaction }, options);
-      await expect(attempt({ if: [] })).rejects.toThrow('unknown field "if"');
+      await expect(attempt({ if: [] })).rejects.toThrow('no option "if"');
       await expect(attempt({ compare: [{ key: "k", modRevision: 1 }] })).rejects.toThrow("[modRevision]");
       await expect(attempt({ compare: [{ key: "k", revision: undefined }] })).rejects.toThrow("not undefined");
       await expect(attempt({ failure: [{ deletePrefix: undefined }] })).rejects.toThrow("not undefined");
@@ -175,27 +168,73 @@ for (const [server, command] of Object.entries({ Keelson: [process.execPath, sto
       expect(await store.get("fenced")).toBeUndefined();
     });
 
-    test("an unknown or empty option gets a warning that names it", async () => {
-      const warnings = recordWarnings();
-      const calls: Record<string, () => unknown> = {
-        'Did you mean "guard"': () => store.put("warned", "", { gaurd: {} } as never),
-        "the write is not fenced": () => store.delete("warned", { guard: undefined as never }),
-        "the key does not expire": () => store.swap("warned", "", 0, { lease: undefined as never }),
-        "the transaction is unconditional": () => store.transaction({ compare: [] }),
-        "every key of the store": () => store.transaction({ failure: [{ deletePrefix: "" }] }),
-        "the watch begins now": () => store.watch("warned", { fromRevision: undefined as never }).ready,
-        'unknown option "revision"': () => store.watch("warned", { revision: 2 } as never).ready,
-        'Did you mean "rangeEnd"': () =>
-          store.call(api.KV.Txn, { success: [{ requestRange: { key: utf8("a"), range_end: utf8("b") } as never }] }),
-        "only https endpoints are encrypted": () => another({ tls: {} }),
-        'unknown option "cert"': () => another({ tls: { cert: "client.crt" } as never }),
-        '"password" without "user"': () => another({ password: "secret" }),
-      };
-      for (const call of Object.values(calls)) await call();
-      // A process gets each warning about a single option only once.
-      const expected = Object.keys(calls).filter((text) => server === "Keelson" || text.includes("password"));
-      expect(warnings()).toEqual(expected.map((text) => expect.stringContaining(text)));
-      await expect(store.list("warned", { limit: -1 })).rejects.toThrow("limit must be a whole number");
+    test("an unknown or empty option is a TypeError that names it, and changes nothing", async () => {
+      const key = "rejected";
+      const revision = await store.put(key, "kept");
+      await using lock = await store.lock("rejected-lock");
+      const calls: readonly (readonly [string, () => unknown])[] = [
+        ["guard: lock.guard", () => store.put(key, "", { lock } as never)],
+        ['Did you mean "guard"', () => store.put(key, "", { gaurd: {} } as never)],
+        ["the write is not fenced", () => store.delete(key, { guard: undefined as never })],
+        ["the key does not expire", () => store.swap(key, "", revision, { lease: undefined as never })],
+        ["must be a bigint", () => store.put(key, "", { lease: Number(lock.lease) as never })],
+        ["the transaction is unconditional", () => store.transaction({ compare: [], success: [{ delete: key }] })],
+        ["every key of the store", () => store.transaction({ success: [{ deletePrefix: "" }] })],
+        ["every key of the store", () => store.transaction({ success: [{ deletePrefix: new Uint8Array() }] })],
+        ["the watch begins now", () => store.watch(key, { fromRevision: undefined as never })],
+        ['no option "revision"', () => store.watch(key, { revision: 2 } as never)],
+        ["revision must be a whole number", () => store.get(key, { revision: "" as never })],
+        ["limit must be a whole number", () => store.list(key, { limit: -1 })],
+        ['Did you mean "rangeEnd"', () => store.call(api.KV.Range, { key: utf8(key), range_end: utf8("z") } as never)],
+        ["Put.value has the wrong type", () => store.call(api.KV.Put, { key: utf8(key), value: "text" as never })],
+        [
+          "compare.0.target has the wrong type",
+          () => store.call(api.KV.Txn, { compare: [{ target: "MOD" as never }] }),
+        ],
+        ["only https endpoints are encrypted", () => another({ tls: {} })],
+        ['no option "cert"', () => another({ tls: { cert: "client.crt" } as never })],
+        ["is not encrypted", () => another({ endpoints: [`http://${endpoint}`], tls: { ca: "ca.crt" } })],
+        ['"password" needs "user"', () => another({ password: "secret" })],
+      ];
+      for (const [message, call] of calls)
+        await expect(async () => call(), message).rejects.toMatchObject({
+          name: "TypeError",
+          message: expect.stringContaining(message),
+        });
+      expect(await store.get(key)).toEqual({ key, value: "kept", revision });
+    });
+
+    test("nothing is decoded or encoded with a loss", async () => {
+      const notUtf8 = { code: "store.not-utf8", message: expect.stringContaining('{ encoding: "bytes" }') };
+      const bytes = Uint8Array.of(0xc3, 0x28);
+      const changes = store.watch("binary/");
+      await store.put("binary/value", bytes);
+      await store.put(Uint8Array.of(...utf8("binary-key/"), ...bytes), "text");
+      await using _leadership = await store.campaign("binary-election", bytes);
+      const reads = [
+        () => store.get("binary/value"),
+        () => store.list("binary-key/"),
+        () => store.transaction({ success: [{ get: "binary/value" }] }),
+        () => store.leader("binary-election"),
+        () => first(store.observe("binary-election")),
+        () => first(changes),
+      ];
+      for (const read of reads) await expect(read()).rejects.toMatchObject(notUtf8);
+
+      const written = await store.transaction({
+        success: [{ put: "binary/text", value: "\ufeff\ufffd" }, { get: "binary/value" }],
+      });
+      expect(() => written.results[1]?.entries).toThrow("encoding");
+      expect(await store.get("binary/text")).toMatchObject({ value: "\ufeff\ufffd", revision: written.revision });
+
+      const half = "😀".slice(0, 1);
+      const writes = [
+        () => store.put("binary/half", half),
+        () => store.delete(half),
+        () => store.lock(half),
+        () => store.call(api.Auth.RoleAdd, { name: half }),
+      ];
+      for (const write of writes) await expect(write()).rejects.toThrow(TypeError);
     });
 
     test("a watch of revisions gives a transaction's changes together, with the previous values", async () => {
@@ -284,7 +323,6 @@ for (const [server, command] of Object.entries({ Keelson: [process.execPath, sto
     });
 
     test("raw calls and streams have etcd's messages", async () => {
-      const warnings = recordWarnings();
       await store.call(api.KV.Txn, { compare: [{ key: utf8("raw"), target: api.CompareTarget.MOD, modRevision: 0 }] });
       const key = utf8("raw");
       const startRevision = await store.put(key, "old");
@@ -297,7 +335,6 @@ for (const [server, command] of Object.entries({ Keelson: [process.execPath, sto
         if (types.push(...events.map(({ type }) => type)) === 3) break;
       expect(types).toEqual([0, 0, 1]);
       await expect(store.call(api.Watch.Watch, {})).rejects.toThrow("use stream(");
-      expect(warnings()).toEqual([]);
     });
 
     test.for(["existing", "new"])("two swaps of one %s key to the same value have one winner", async (state) => {
@@ -427,16 +464,67 @@ for (const [server, command] of Object.entries({ Keelson: [process.execPath, sto
       await resign();
     });
 
-    test("closing a client ends its watches and locks", async () => {
-      const client = another();
-      const change = first(client.watch("nothing"));
+    test("a closed client throws store.closed from every call, also from those that were waiting", async () => {
+      const { relay, client } = await behindRelay();
+      const lease = await client.lease();
       const lock = await client.lock("closed");
+      const shared = await client.lock("closed-shared", { lease });
+      const leadership = await client.campaign("closed-election", "");
+      const changes = client.watch("nothing");
+      await changes.ready;
+      const waiting = [first(changes), client.lock("closed"), client.lock("closed", { lease })].map(outcomeOf<unknown>);
+      await untilKeys("closed/", 3);
+      const calls = [
+        () => client.get("nothing"),
+        () => client.list("nothing"),
+        () => client.range("nothing"),
+        () => client.transaction({ success: [{ get: "nothing" }] }),
+        () => client.call(api.Cluster.MemberList, {}),
+        () => client.lease(),
+        () => client.tryLock("nothing"),
+        () => client.campaign("nothing", ""),
+        () => client.leader("nothing"),
+        () => first(client.observe("nothing")),
+        () => first(client.stream(api.Watch.Watch, [])),
+        () => first(client.watchRevisions("nothing")),
+        () => client.watch("nothing").ready,
+      ];
+      const lost = relay.lose("responses");
+      waiting.push(...calls.map((call) => outcomeOf<unknown>(call())));
+      await lost;
       client.close();
-      expect([lock.signal.aborted, await change]).toEqual([true, undefined]);
-      const closed = { code: "store.unavailable", retryable: false, cause: { code: "store.closed" } };
-      await expect(client.put("nothing", "")).rejects.toMatchObject(closed);
-      await expect(client.get("nothing")).rejects.toMatchObject(closed);
-      expect(await outcomeOf(client.lock("nothing"))).toBe("store.closed");
+      const writes = [
+        () => client.put("nothing", ""),
+        () => client.swap("nothing", "", 0),
+        () => client.delete("nothing"),
+        () => leadership.proclaim(""),
+        () => lock.release(),
+        () => shared.release(),
+        () => lease.revoke(),
+      ];
+      const outcomes = await Promise.all([
+        ...waiting,
+        ...[...calls, ...writes].map((call) => outcomeOf<unknown>(call())),
+      ]);
+      expect(outcomes).toEqual(outcomes.map(() => "store.closed"));
+      expect([lease.signal.aborted, lock.signal.aborted]).toEqual([true, true]);
+    });
+
+    test("a write that the closing interrupts is uncertain only if it was sent", async () => {
+      const { relay, client } = await behindRelay();
+      const lost = relay.lose("responses");
+      const sent = client.put("closed-write", "").catch((error: unknown) => error);
+      await lost;
+      await untilKeys("closed-write", 1);
+      client.close();
+      expect(await sent).toMatchObject({ code: "store.uncertain", cause: { code: "store.closed" } });
+
+      const [port] = await freePorts(1);
+      const unconnected = another({ endpoints: [`127.0.0.1:${port}`] });
+      const unsent = outcomeOf(unconnected.put("closed-write", ""));
+      await sleep(100);
+      unconnected.close();
+      expect(await unsent).toBe("store.closed");
     });
 
     test("a user of one prefix locks and watches there, with a new token if needed, and is denied elsewhere", async () => {

@@ -3,46 +3,36 @@
 import { closest } from "./closest.ts";
 
 export type OptionRules = {
-  /** All options of the call. Any other gets a warning, not an error, because earlier releases accepted it. */
+  /** All options of the call. */
   readonly known: readonly string[];
-  /** Options that the call does not have and must not ignore, each with advice. They are a `TypeError`. */
-  readonly rejected?: Readonly<Record<string, string>>;
-  /** Known options that widen or weaken the call if they are present but empty, each with that consequence. They get a warning. */
+  /** Advice for options that the call does not have, but that are likely to be passed. */
+  readonly misplaced?: Readonly<Record<string, string>>;
+  /** Known options that would widen or weaken the call if they were present but empty, each with that consequence. */
   readonly whenEmpty?: Readonly<Record<string, string>>;
 };
 
-/** `call` is the function's name, for messages. Throws a `TypeError` for a rejected option, and if `options` is no object. */
-export type OptionChecker = (call: string, options: unknown, rules: OptionRules) => void;
+/**
+ * Throws a `TypeError` for an unknown option, for an empty one of `whenEmpty`, and if `options` is neither an object nor
+ * undefined. `call` is the function's name, for messages.
+ */
+export function checkOptions(call: string, options: unknown, rules: OptionRules): void {
+  const { known, whenEmpty = {} } = rules;
+  if (options === undefined) return;
+  if (!isOptionsObject(options))
+    throw new TypeError(`the options of ${call} must be an object with any of: ${known.join(", ")}`);
+  for (const [name, value] of Object.entries(options)) {
+    if (!known.includes(name)) throw new TypeError(`${call} has no option "${name}". ${adviceOn(name, rules)}`);
+    if (Object.hasOwn(whenEmpty, name) && isEmpty(value))
+      throw new TypeError(
+        `the option "${name}" of ${call} is empty, which would mean that ${whenEmpty[name]}. Leave it out if you mean that`,
+      );
+  }
+}
 
-/** Beyond this many different warnings, the checker forgets which ones it has given. */
-const rememberedWarningsMax = 1_000;
-
-/** The checker passes each distinct warning to `warn` once, so that a call in a loop does not flood the log. */
-export function createOptionChecker(warn: (message: string) => void): OptionChecker {
-  const warned = new Set<string>();
-  const warnOnce = (message: string): void => {
-    if (warned.has(message)) return;
-    if (warned.size === rememberedWarningsMax) warned.clear();
-    warned.add(message);
-    warn(message);
-  };
-  return (call, options, { known, rejected = {}, whenEmpty = {} }) => {
-    if (options === undefined) return;
-    if (!isOptionsObject(options))
-      throw new TypeError(`the options of ${call} must be an object with any of: ${known.join(", ")}`);
-    const given = Object.entries(options);
-    const [misplaced] = given.find(([name, value]) => Object.hasOwn(rejected, name) && value !== undefined) ?? [];
-    if (misplaced !== undefined) throw new TypeError(`${call} has no option "${misplaced}": ${rejected[misplaced]}`);
-    for (const [name, value] of given) {
-      if (!known.includes(name)) {
-        const meant = closest(name, known);
-        const advice = meant === undefined ? `Its options are: ${known.join(", ")}` : `Did you mean "${meant}"?`;
-        warnOnce(`${call} ignores the unknown option "${name}". ${advice}`);
-      } else if (Object.hasOwn(whenEmpty, name) && isEmpty(value)) {
-        warnOnce(`the option "${name}" of ${call} is empty, so ${whenEmpty[name]}. Leave it out if you mean that`);
-      }
-    }
-  };
+function adviceOn(name: string, { known, misplaced = {} }: OptionRules): string | undefined {
+  if (Object.hasOwn(misplaced, name)) return misplaced[name];
+  const meant = closest(name, known);
+  return meant === undefined ? `Its options are: ${known.join(", ")}` : `Did you mean "${meant}"?`;
 }
 
 /** False for arrays, maps, promises, signals and the like, whose contents a call would not see. */

@@ -41,7 +41,10 @@ export type WatchOptions<E extends Encoding = "utf8"> = ReadOptions<E> & {
   readonly previous?: boolean;
 };
 
-/** The loop throws `store.compacted` when changes that it has not seen yet are gone from history, or the store was restored. */
+/**
+ * The loop throws `store.compacted` when changes that it has not seen yet are gone from history, or the store was restored.
+ * It throws `store.closed` when the client is closed.
+ */
 export interface Watch<T extends Data = string> extends AsyncIterable<Change<T>> {
   /** Once this has resolved, no write by any client is missed. This client's own writes wait for it by themselves. */
   readonly ready: Promise<void>;
@@ -61,7 +64,7 @@ export function watchPrefix<E extends Encoding>(
   async function* changes(): AsyncGenerator<Change<Decoded<E>>> {
     for await (const revision of revisions) {
       for (const change of revision.changes) {
-        options.signal?.throwIfAborted();
+        connection.requireOpen(options.signal);
         yield change;
       }
     }
@@ -77,9 +80,10 @@ export function watchRevisions<E extends Encoding>(
   const decode = entryDecoder(encoding);
   const range = keysWithPrefix(prefix);
   const from = countOption("fromRevision", fromRevision);
-  const prevKv = Boolean(previous);
+  if (typeof (previous ?? false) !== "boolean") throw new TypeError("previous must be true or false");
+  const prevKv = previous === true;
   const createdMs = connection.clock.monoMs();
-  const start = readOrigin(connection, range, { signal });
+  const start = connection.run(() => readOrigin(connection, range, { signal }));
   const ready = start.then(() => undefined);
   connection.delayWritesUntil(ready);
   const toChange = (event: mvccpb.Event): Change<Decoded<E>> => {
@@ -95,14 +99,14 @@ export function watchRevisions<E extends Encoding>(
       const isLate = connection.clock.monoMs() - createdMs > recheckMs;
       for await (const batch of batches(connection, range, { origin, isLate, startRevision, prevKv, signal })) {
         for (const [revision, events] of Map.groupBy(batch, ({ kv }) => kv?.modRevision ?? 0)) {
-          signal?.throwIfAborted();
+          connection.requireOpen(signal);
           yield { revision, changes: events.map(toChange) };
         }
       }
     } catch (error) {
-      if (!connection.isClosed) throw error;
+      throw connection.explain(error);
     }
-    signal?.throwIfAborted();
+    connection.requireOpen(signal);
   }
   return Object.assign(revisions(), { ready });
 }

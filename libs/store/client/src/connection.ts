@@ -2,6 +2,7 @@
 // An abort ends the caller's wait at once. It cannot call back a write, so that then fails with `store.uncertain`.
 import { readFileSync } from "node:fs";
 import { AppError, type Init } from "@keelson/base";
+import { checkOptions } from "@keelson/base/internal";
 import { BalancedChannel, type ConnectedEtcdClient, createEtcdClient } from "@keelson/feeds";
 import { uncertain } from "@keelson/feeds/internal";
 import {
@@ -17,7 +18,7 @@ import {
 } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { etcdserverpb } from "@keelson/wire";
-import { checkOptions, rules, warn } from "./options.ts";
+import { rules } from "./options.ts";
 
 export type StoreOptions = {
   /**
@@ -104,8 +105,8 @@ export class Connection {
     this.requireOpen(signal);
     const calledMs = this.clock.monoMs();
     const response = this.#client.call((channel, { timeoutMs, ambiguous }) => {
-      this.requireOpen(signal);
       if (ambiguous) onRepeat?.();
+      this.requireOpen(signal);
       // An attempt gets as long as all earlier ones took, so that a slow store still responds.
       const patienceMs = Math.max(firstAttemptMs, this.clock.monoMs() - calledMs);
       return channel.unary(method, request, { timeoutMs: Math.min(patienceMs, timeoutMs) });
@@ -139,7 +140,8 @@ export class Connection {
     const operations = [...(request.success ?? []), ...(request.failure ?? [])];
     const isRead = operations.every((operation) => Object.keys(operation).join() === "requestRange");
     if (isRead) return this.repeat(etcdserverpb.KV.Txn, request, { signal });
-    return this.write("the write", signal, () => this.#client.transact(request, { signal }));
+    const untilClosed = { throwIfAborted: () => this.requireOpen(signal) };
+    return this.write("the write", signal, () => this.#client.transact(request, { signal: untilClosed }));
   }
 
   /** Runs `send`, which changes the store. `what` names the change in the error for an abort. */
@@ -177,8 +179,32 @@ export class Connection {
   /** Throws the signal's reason, or `store.closed`. */
   requireOpen(signal: AbortSignal | undefined): void {
     signal?.throwIfAborted();
-    if (this.isClosed) throw new AppError("store.closed", "the client is closed");
+    if (this.isClosed) throw closedError();
   }
+
+  /** Runs one of the client's calls, and explains its error. */
+  async run<T>(call: () => Promise<T>): Promise<T> {
+    try {
+      return await call();
+    } catch (error) {
+      throw this.explain(error);
+    }
+  }
+
+  /**
+   * Returns the error that the caller gets. Closing makes calls fail as if the store were unreachable, and callers would retry
+   * that for ever. A write that may have taken effect stays `store.uncertain`, because every other code says that it has not.
+   */
+  explain(error: unknown): unknown {
+    if (!this.isClosed || !(error instanceof AppError) || error.code === "store.closed") return error;
+    if (error.code !== "store.uncertain") return closedError(error);
+    const message = "the client was closed, and it is unknown whether the write took effect";
+    return new AppError("store.uncertain", message, { cause: closedError(error) });
+  }
+}
+
+function closedError(cause?: unknown): AppError {
+  return new AppError("store.closed", "the client is closed", { cause });
 }
 
 /** Calls back when the signal aborts, at once if it has. Returns a function that unsubscribes. */
@@ -215,13 +241,20 @@ function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Pr
 function checkStoreOptions(options: StoreOptions): void {
   checkOptions("connect", options, rules.connect);
   const { endpoints, tls, user, password } = options;
-  if (!Array.isArray(endpoints) || endpoints.length === 0)
-    throw new TypeError('endpoints must be an array with at least one, such as ["127.0.0.1:2379"]');
+  const isAddress = (endpoint: unknown): boolean => typeof endpoint === "string" && endpoint.trim() !== "";
+  if (!Array.isArray(endpoints) || endpoints.length === 0 || !endpoints.every(isAddress))
+    throw new TypeError('endpoints must be an array of addresses, such as ["127.0.0.1:2379"]');
+  if (password !== undefined && user === undefined) throw new TypeError('the option "password" needs "user"');
+  for (const [name, value = ""] of Object.entries({ user, password }))
+    if (typeof value !== "string" || !value.isWellFormed())
+      throw new TypeError(`the option "${name}" must be a string without lone surrogates`);
   // `tls: false` and `tls: production && files` mean no TLS.
-  if (tls) checkOptions("tls", tls, rules.tls);
-  const plain = endpoints.find((endpoint) => /^http:/.test(endpoint));
-  if (tls && plain !== undefined) warn(`the option "tls" does not apply to ${plain}, which is not encrypted`);
-  if (password !== undefined && user === undefined) warn('connect ignores "password" without "user"');
+  if (!tls) return;
+  checkOptions("tls", tls, rules.tls);
+  if ((tls.certificate === undefined) !== (tls.key === undefined))
+    throw new TypeError('the options "certificate" and "key" of tls go together');
+  const plain = endpoints.find((endpoint) => /^(?:http|unix):/.test(endpoint));
+  if (plain !== undefined) throw new TypeError(`the option "tls" does not apply to ${plain}, which is not encrypted`);
 }
 
 function readPemFiles({ ca, certificate, key }: StoreOptions["tls"] = {}): Record<string, string> | undefined {

@@ -1,11 +1,12 @@
 // Leader elections, as in Go's concurrency package and `etcdctl elect`: a lock whose key has a value that others can read.
 import type { Init } from "@keelson/base";
+import { checkOptions } from "@keelson/base/internal";
 import { etcdserverpb } from "@keelson/wire";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type Data, type Decoded, type Encoding, type Entry, entryDecoder, type ReadOptions } from "./entries.ts";
 import { writeKey } from "./key-values.ts";
 import { acquire, type Lock, type LockOptions, queueOf } from "./lock.ts";
-import { checkOptions, rules } from "./options.ts";
+import { rules } from "./options.ts";
 import { readThroughOutage, untilChanged } from "./read-on-change.ts";
 import { headerRevision } from "./transaction.ts";
 
@@ -31,7 +32,9 @@ export async function campaign(
     resign: release,
     proclaim: async (value, how) => {
       checkOptions("proclaim", how, rules.signalOnly);
-      await writeKey(connection, { put: guard.key, value, lease }, { guard, signal: how?.signal });
+      await connection.run(() =>
+        writeKey(connection, { put: guard.key, value, lease }, { guard, signal: how?.signal }),
+      );
     },
   };
 }
@@ -59,7 +62,7 @@ export async function* observeLeader<E extends Encoding>(
       await untilChanged(connection, queueOf(name), { revision: headerRevision(response), signal });
     }
   } catch (error) {
-    if (!connection.isClosed) throw error;
+    throw connection.explain(error);
   }
 }
 

@@ -1,6 +1,7 @@
 // A lease that renews itself. The store counts the TTL from when a renewal arrives, and the client from when it was sent.
 // So the client gives a lease up before the store can expire it, unless the client's process stands still.
 import { AppError, messageOf } from "@keelson/base";
+import { checkOptions } from "@keelson/base/internal";
 import type { OwnedScope, Timer } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import type { CallOptions, Connection } from "./connection.ts";
@@ -14,7 +15,7 @@ import {
   trustedShareOfTtl,
   ttlSecondsDefault,
 } from "./limits.ts";
-import { allowOnly, checkOptions, rules } from "./options.ts";
+import { rules } from "./options.ts";
 
 /** The signal ends only the wait for a lease, lock or leadership. It does not end one that is held. */
 export type LeaseOptions = CallOptions & {
@@ -42,7 +43,6 @@ export class RenewedLease implements Lease {
   #renewalError: unknown;
 
   static async grant(connection: Connection, options: LeaseOptions = {}): Promise<RenewedLease> {
-    allowOnly(options, rules.lease.known);
     checkOptions("lease", options, rules.lease);
     const { ttlSeconds = ttlSecondsDefault } = options;
     if (!Number.isSafeInteger(ttlSeconds) || ttlSeconds < 1)
@@ -83,7 +83,7 @@ export class RenewedLease implements Lease {
     try {
       await revokeLease(this.#connection, { ID: this.id }, options);
     } catch (error) {
-      if (!isLeaseNotFound(error)) throw error;
+      if (!isLeaseNotFound(error)) throw this.#connection.explain(error);
     }
   }
 

@@ -3,6 +3,7 @@
 // By default each attempt has a lease of its own, and ends by revoking it. So two attempts of one client exclude each other, and
 // a delayed request cannot bring a key back. shared-lease.ts gives the same for a lease of the caller.
 import { AppError, emptyBytes, type Init, messageOf, must, utf8 } from "@keelson/base";
+import { checkOptions } from "@keelson/base/internal";
 import { settlesWithin } from "@keelson/feeds/internal";
 import { etcdserverpb } from "@keelson/wire";
 import { type CallOptions, type Connection, isTransient, onAbort } from "./connection.ts";
@@ -11,7 +12,7 @@ import type { Guard } from "./key-values.ts";
 import { isLeaseNotFound } from "./lease-requests.ts";
 import { type Lease, type LeaseOptions, RenewedLease } from "./lease.ts";
 import { retryPauseMs, withdrawalMs } from "./limits.ts";
-import { allowOnly, checkOptions, rules } from "./options.ts";
+import { rules } from "./options.ts";
 import { readThroughOutage, untilChanged } from "./read-on-change.ts";
 import { SharedLease } from "./shared-lease.ts";
 import { headerRevision, toCompare, toRequestOp } from "./transaction.ts";
@@ -106,10 +107,9 @@ async function beginAttempt(
   name: string,
   options: LockOptions,
 ): Promise<{ readonly lease: AttemptLease; readonly key: string }> {
-  allowOnly(options, rules.lock.known);
   checkOptions("a lock or election", options, rules.lock);
   const { lease: shared, ...own } = options;
-  if (shared === undefined || shared === null) {
+  if (shared === undefined) {
     const lease = await RenewedLease.grant(connection, own);
     return { lease, key: `${name}/${lease.id.toString(16)}` };
   }

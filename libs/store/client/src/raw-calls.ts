@@ -72,7 +72,7 @@ export async function* streamMethod<Request, Response>(
   { requests, signal }: CallOptions & { readonly requests: Requests<Request> },
 ): AsyncGenerator<Response> {
   if (!method.responseStream) throw new TypeError(`${method.path} has one response: use call(method, request)`);
-  const stream = await connection.openStream(method, { signal });
+  const stream = await connection.run(() => connection.openStream(method, { signal }));
   const scope = connection.scope("stream", signal);
   scope.onStop(() => stream.cancel());
   const send = async (): Promise<void> => {

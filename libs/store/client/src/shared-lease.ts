@@ -62,7 +62,7 @@ export class SharedLease {
 
   /** Deletes the key, and leaves the lease alone. If the lease is lost, the key ends with it. */
   async revoke({ signal }: CallOptions = {}): Promise<void> {
-    signal?.throwIfAborted();
+    this.#connection.requireOpen(signal);
     this.abandon("it was released");
     const deleted = this.#deleted;
     if (deleted === undefined) return;

@@ -1,8 +1,8 @@
 // The interface of the store's client library, and its assembly.
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock, createNodeEntropy, createNodeNames } from "@keelson/adapters/node";
-import { AppError, type Init } from "@keelson/base";
-import type { OptionRules } from "@keelson/base/internal";
+import type { Init } from "@keelson/base";
+import { checkOptions, type OptionRules } from "@keelson/base/internal";
 import type { RpcMethod } from "@keelson/ports";
 import { type RevisionWatch, type Watch, type WatchOptions, watchPrefix, watchRevisions } from "./changes.ts";
 import { type CallOptions, type ClientPorts, Connection, type StoreOptions } from "./connection.ts";
@@ -20,7 +20,7 @@ import {
 } from "./key-values.ts";
 import { type Lease, type LeaseOptions, RenewedLease } from "./lease.ts";
 import { acquire, contend, type Lock, type LockOptions } from "./lock.ts";
-import { checkOptions, rules } from "./options.ts";
+import { rules } from "./options.ts";
 import { callMethod, type Requests, streamMethod } from "./raw-calls.ts";
 import {
   type Comparison,
@@ -81,7 +81,10 @@ export interface StoreClient {
     requests: Requests<Request>,
     options?: CallOptions,
   ): AsyncIterable<Response>;
-  /** Ends all calls, watches and renewals. Leases and locks that were not released expire after their TTL. */
+  /**
+   * Ends all renewals. Every call and watch then throws `store.closed`, except that a write which may have arrived throws
+   * `store.uncertain`. Leases and locks that were not released expire after their TTL.
+   */
   close(): void;
 }
 
@@ -105,38 +108,33 @@ export function connectThrough(ports: ClientPorts, storeOptions: StoreOptions): 
     const { key, value, condition } = write;
     return writeKey(connection, { put: key, value, lease }, { ...how, condition });
   };
+  const run = <T>(call: () => Promise<T>): Promise<T> => connection.run(call);
   return {
-    get: (key, options) =>
-      closedAsUnavailable(async () => readKey(connection, key, checked("get", options, rules.get))),
-    list: (prefix, options) => closedAsUnavailable(async () => (await list("list", prefix, options)).entries),
-    range: (prefix, options) => list("range", prefix, options),
-    put: (key, value, options) =>
-      closedAsUnavailable(async () => headerRevision(await put("put", { key, value }, options))),
+    get: (key, options) => run(() => readKey(connection, key, checked("get", options, rules.get))),
+    list: (prefix, options) => run(async () => (await list("list", prefix, options)).entries),
+    range: (prefix, options) => run(() => list("range", prefix, options)),
+    put: (key, value, options) => run(async () => headerRevision(await put("put", { key, value }, options))),
     swap: (key, value, revision, options) =>
-      closedAsUnavailable(
-        async () => (await put("swap", { key, value, condition: { key, revision } }, options)).succeeded,
-      ),
+      run(async () => (await put("swap", { key, value, condition: { key, revision } }, options)).succeeded),
     delete: (key, options) =>
-      closedAsUnavailable(async () => {
+      run(async () => {
         const how = { ...checked("delete", options, rules.delete), condition: undefined };
         const { responses } = await writeKey(connection, { delete: key }, how);
         return responses[0]?.responseDeleteRange?.deleted === 1;
       }),
-    transaction: async (transaction, options) =>
-      runTransaction(connection, transaction, checked("transaction", options, rules.transaction)),
+    transaction: (transaction, options) =>
+      run(() => runTransaction(connection, transaction, checked("transaction", options, rules.transaction))),
     watch: (prefix, options) => watchPrefix(connection, prefix, checked("watch", options, rules.watch)),
     watchRevisions: (prefix, options) =>
       watchRevisions(connection, prefix, checked("watchRevisions", options, rules.watch)),
-    lease: (options) => RenewedLease.grant(connection, options),
-    lock: (name, options) => acquire(connection, { name, value: "" }, options),
-    tryLock: (name, options) => contend(connection, { name, value: "", onlyIfFree: true }, options),
-    campaign: (name, value, options) => campaign(connection, { name, value }, options),
-    leader: async (name, options) => readLeader(connection, name, checked("leader", options, rules.read)),
+    lease: (options) => run(() => RenewedLease.grant(connection, options)),
+    lock: (name, options) => run(() => acquire(connection, { name, value: "" }, options)),
+    tryLock: (name, options) => run(() => contend(connection, { name, value: "", onlyIfFree: true }, options)),
+    campaign: (name, value, options) => run(() => campaign(connection, { name, value }, options)),
+    leader: (name, options) => run(() => readLeader(connection, name, checked("leader", options, rules.read))),
     observe: (name, options) => observeLeader(connection, name, checked("observe", options, rules.read)),
     call: (method, request, options) =>
-      closedAsUnavailable(async () =>
-        callMethod(connection, method, { ...checked("call", options, rules.signalOnly), request }),
-      ),
+      run(() => callMethod(connection, method, { ...checked("call", options, rules.signalOnly), request })),
     stream: (method, requests, options) =>
       streamMethod(connection, method, { ...checked("stream", options, rules.signalOnly), requests }),
     close: () => connection.close(),
@@ -148,17 +146,4 @@ type KeyWrite = { readonly key: Data; readonly value: Data; readonly condition?:
 function checked<Options>(call: string, options: Options, optionRules: OptionRules): Options {
   checkOptions(call, options, optionRules);
   return options;
-}
-
-/**
- * For the calls that the client has had from its first release. On a closed client they throw `store.unavailable`, which programs
- * test for, with `store.closed` as its cause.
- */
-async function closedAsUnavailable<T>(call: () => Promise<T>): Promise<T> {
-  try {
-    return await call();
-  } catch (error) {
-    if (!(error instanceof AppError) || error.code !== "store.closed") throw error;
-    throw new AppError("store.unavailable", error.message, { cause: error });
-  }
 }

@@ -1,6 +1,7 @@
 // Transactions as callers write them, and their translation to etcd's Txn. A field that is misspelt or undefined is
 // rejected, because leaving it out could make a conditional write unconditional.
 import { AppError, type Init, must } from "@keelson/base";
+import { checkOptions } from "@keelson/base/internal";
 import { etcdserverpb } from "@keelson/wire";
 import type { Connection } from "./connection.ts";
 import {
@@ -9,12 +10,13 @@ import {
   type Encoding,
   type Entry,
   entryDecoder,
+  type KeyRange,
   keysWithPrefix,
   type ReadOptions,
   toBytes,
 } from "./entries.ts";
 import type { Guard, WriteOptions } from "./key-values.ts";
-import { allowOnly, checkOptions, rules } from "./options.ts";
+import { leaseId, rules } from "./options.ts";
 
 /** Compares one property of a key. For a missing key the numbers are 0, and every comparison of `value` is false. */
 export type Comparison = { readonly key: Data; readonly operator?: "=" | "!=" | "<" | ">" } & (
@@ -43,7 +45,7 @@ export type Transaction = {
 export type TransactionOptions<E extends Encoding = "utf8"> = ReadOptions<E> & WriteOptions;
 
 export type OperationResult<T extends Data = string> = {
-  /** What a `get` or `list` found. */
+  /** What a `get` or `list` found. If that is not UTF-8 and the transaction has written, reading this throws `store.not-utf8`. */
   readonly entries: readonly Entry<T>[];
   /** The number of keys that a `delete` or `deletePrefix` removed. */
   readonly deleted: number;
@@ -70,7 +72,7 @@ export async function runTransaction<E extends Encoding>(
   transaction: Transaction,
   { encoding, guard, signal }: TransactionOptions<E> = {},
 ): Promise<TransactionResult<Decoded<E>>> {
-  allowOnly(transaction, rules.branches.known);
+  checkOptions("transaction", transaction, rules.branches);
   const { compare = [], success = [], failure = [] } = transaction;
   const decode = entryDecoder(encoding);
   const request = {
@@ -78,16 +80,30 @@ export async function runTransaction<E extends Encoding>(
     success: success.map(toRequestOp),
     failure: failure.map(toRequestOp),
   };
-  checkOptions("transaction", transaction, rules.branches);
-  for (const operation of [...success, ...failure]) checkOptions("an operation", operation, rules.operation);
   const response = await (guard === undefined
     ? connection.transact(request, { signal })
     : transactGuarded(connection, request, { guard, signal }));
-  const results = response.responses.map(({ responseRange, responseDeleteRange }) => ({
-    entries: responseRange?.kvs.map(decode) ?? [],
-    deleted: responseDeleteRange?.deleted ?? 0,
-  }));
+  const hasWritten = response.responses.some(({ responseRange }) => responseRange === undefined);
+  const results = response.responses.map(({ responseRange, responseDeleteRange }) => {
+    const deleted = responseDeleteRange?.deleted ?? 0;
+    try {
+      return { entries: responseRange?.kvs.map(decode) ?? [], deleted };
+    } catch (error) {
+      if (!hasWritten) throw error;
+      return unreadableResult(error);
+    }
+  });
   return { succeeded: response.succeeded, revision: headerRevision(response), results };
+}
+
+/** A transaction that has written must not reject, since that would say that it had no effect. So only this result throws. */
+function unreadableResult(error: unknown): OperationResult<never> {
+  return {
+    get entries(): never {
+      throw error;
+    },
+    deleted: 0,
+  };
 }
 
 /** The transaction is nested, because a guard among its own comparisons would only choose the `failure` branch. */
@@ -127,7 +143,7 @@ export function toCompare(comparison: Comparison): Init<etcdserverpb.Compare> {
     if ("createRevision" in property)
       return { ...common, target: CompareTarget.CREATE, createRevision: integer(property.createRevision) };
     if ("version" in property) return { ...common, target: CompareTarget.VERSION, version: integer(property.version) };
-    if ("lease" in property) return { ...common, target: CompareTarget.LEASE, lease: BigInt(property.lease) };
+    if ("lease" in property) return { ...common, target: CompareTarget.LEASE, lease: leaseId(property.lease) };
     if ("value" in property) return { ...common, target: CompareTarget.VALUE, value: toBytes(property.value) };
   }
   throw new TypeError(
@@ -137,12 +153,12 @@ export function toCompare(comparison: Comparison): Init<etcdserverpb.Compare> {
 
 export function toRequestOp(operation: Operation): Init<etcdserverpb.RequestOp> {
   if ("put" in operation) {
-    allowOnly(operation, ["put", "value", "lease"]);
+    checkOptions("a put", operation, rules.putOperation);
     return {
       requestPut: {
         key: toBytes(operation.put),
         value: toBytes(operation.value),
-        lease: BigInt(operation.lease ?? 0n),
+        lease: leaseId(operation.lease ?? 0n),
       },
     };
   }
@@ -151,9 +167,17 @@ export function toRequestOp(operation: Operation): Init<etcdserverpb.RequestOp> 
     if ("get" in operation) return { requestRange: { key: toBytes(operation.get) } };
     if ("list" in operation) return { requestRange: keysWithPrefix(operation.list) };
     if ("delete" in operation) return { requestDeleteRange: { key: toBytes(operation.delete) } };
-    if ("deletePrefix" in operation) return { requestDeleteRange: keysWithPrefix(operation.deletePrefix) };
+    if ("deletePrefix" in operation) return { requestDeleteRange: keysToDelete(operation.deletePrefix) };
   }
   throw new TypeError(`an operation needs one of get, list, put, delete and deletePrefix, not [${names.join(", ")}]`);
+}
+
+function keysToDelete(prefix: Data): KeyRange {
+  if (toBytes(prefix).length === 0)
+    throw new TypeError(
+      "deletePrefix is empty, which would delete every key of the store. If you mean that, call KV.DeleteRange",
+    );
+  return keysWithPrefix(prefix);
 }
 
 function integer(value: number): number {

@@ -5,8 +5,8 @@ import type { Socket } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { AppError } from "@keelson/base";
+import { checkOptions } from "@keelson/base/internal";
 import type { ClusterOptions } from "./contract.ts";
-import { checkOptions } from "./options.ts";
 
 export type Host = {
   readonly kubeconfig: string;
@@ -55,10 +55,10 @@ export async function runKeelson(args: readonly string[]): Promise<void> {
 }
 
 function flagsOf(options: ClusterOptions): string[] {
-  const { controllers, nodes, apiserverArgs = [], ...rest } = options;
-  const [unknown] = Object.keys(rest);
-  if (unknown !== undefined) throw new AppError("test-cluster.start", `a test cluster has no option ${unknown}`);
   checkOptions("startCluster", options, { known: ["controllers", "nodes", "apiserverArgs"] });
+  const { controllers, nodes, apiserverArgs = [] } = options;
+  if (!Array.isArray(apiserverArgs) || !apiserverArgs.every((argument) => typeof argument === "string"))
+    throw new TypeError('apiserverArgs must be an array of strings, such as ["--name=value"]');
   const values = { controllers, nodes };
   return [
     ...Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}=${value}`])),

@@ -1,4 +1,2 @@
-// The check of the options that tests pass to `keelson/testing`.
-import { createOptionChecker } from "@keelson/base/internal";
-
-export const checkOptions = createOptionChecker((message) => process.emitWarning(message, "KeelsonWarning"));
+// The check of the options of `keelson/testing`.
+export { checkOptions } from "@keelson/base/internal";

@@ -142,7 +142,8 @@ export const testClusterCommands: readonly Command[] = [
     summary: "save a test cluster's history as a file of keelson export",
     argument: "FILE",
     flags: { since: { kind: "string", default: undefined, help: "a tag or a revision; by default the last reset" } },
-    run: async (cluster, file = "", { since }) => `${await cluster.saveHistory(file, { since })}\n`,
+    run: async (cluster, file = "", { since }) =>
+      `${await cluster.saveHistory(file, since === undefined ? {} : { since })}\n`,
   }),
   operation({
     name: "stop",

@@ -1,14 +1,7 @@
-// Checks the options of `keelson/feed`, which may come from JavaScript or from an unset variable. None may widen a feed
-// in silence.
-import { createOptionChecker } from "@keelson/base/internal";
+// Checks the options of `keelson/feed`, which may come from JavaScript or from an unset variable. None may widen a feed.
+import { checkOptions } from "@keelson/base/internal";
 import { streamNamePattern } from "./flags.ts";
-import type { ClusterOptions, FollowNatsOptions, FollowOptions } from "./options.ts";
-
-export function warn(message: string): void {
-  process.emitWarning(message, "KeelsonWarning");
-}
-
-const checkOptions = createOptionChecker(warn);
+import type { ClusterOptions, FollowNatsOptions, FollowOptions, ReadOptions } from "./options.ts";
 
 const selectionNames = ["kinds", "namespaces", "labelSelector", "showSecrets"];
 const clusterNames = [...selectionNames, "kubeconfig", "context"];
@@ -25,17 +18,22 @@ const emptyClusterOptions = {
 
 /** Throws a `TypeError`. */
 export function checkFollowOptions(options: FollowOptions): void {
-  const rejected = { servers: "followNats reads a relay's stream", repair: "only followNats needs repairs" };
-  checkOptions("follow", options, { known: [...clusterNames, ...readNames], rejected, whenEmpty: emptyClusterOptions });
+  const misplaced = { servers: "followNats reads a relay's stream", repair: "Only followNats needs repairs" };
+  checkOptions("follow", options, {
+    known: [...clusterNames, ...readNames],
+    misplaced,
+    whenEmpty: emptyClusterOptions,
+  });
   checkSelection(options);
+  checkReadOptions(options);
 }
 
 /** Throws a `TypeError`. */
 export function checkFollowNatsOptions(options: FollowNatsOptions): void {
-  const advice = "the relay chooses what the stream holds. The cluster and the selection for repairs go into `repair`";
+  const advice = "The relay chooses what the stream holds. The cluster and the selection for repairs go into `repair`";
   checkOptions("followNats", options, {
     known: ["servers", "stream", ...fileNames, "repair", ...readNames],
-    rejected: Object.fromEntries(clusterNames.map((name) => [name, advice])),
+    misplaced: Object.fromEntries(clusterNames.map((name) => [name, advice])),
     whenEmpty: {
       stream: "the stream KEELSON is read",
       ...Object.fromEntries(fileNames.map((name) => [name, "it is not used"])),
@@ -45,10 +43,17 @@ export function checkFollowNatsOptions(options: FollowNatsOptions): void {
     throw new TypeError("followNats needs the URL of at least one NATS server in `servers`");
   if (!streamNamePattern.test(options.stream ?? "KEELSON"))
     throw new TypeError("`stream` may have only letters, digits, _ and -");
+  checkReadOptions(options);
   if (options.repair === undefined) return;
-  const rejected = Object.fromEntries(readNames.map((name) => [name, "it belongs beside `repair`"]));
-  checkOptions("repair", options.repair, { known: clusterNames, rejected, whenEmpty: emptyClusterOptions });
+  const misplaced = Object.fromEntries(readNames.map((name) => [name, "It belongs beside `repair`"]));
+  checkOptions("repair", options.repair, { known: clusterNames, misplaced, whenEmpty: emptyClusterOptions });
   checkSelection(options.repair);
+}
+
+/** A wrong `onRetry` would otherwise show only in the first outage. */
+function checkReadOptions({ cursor, onRetry }: ReadOptions): void {
+  if (typeof (cursor ?? "") !== "string") throw new TypeError("`cursor` must be the string `cursor` of an event");
+  if (onRetry !== undefined && typeof onRetry !== "function") throw new TypeError("`onRetry` must be a function");
 }
 
 /** The request leaves out an empty parameter, and the server takes nearly any text for true. */

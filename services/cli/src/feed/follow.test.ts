@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { follow, followNats, type FollowOptions } from "./mod.ts";
+import { follow, followNats } from "./mod.ts";
 
 const line = (cursor: string): string => `${JSON.stringify({ type: "bookmark", cursor })}\n`;
 
@@ -65,25 +65,24 @@ test.for([true, false])(
   },
 );
 
-test("an unknown or empty option gets a warning, and so does what the server warns of", async () => {
+test("what the server warns of is passed on once", async () => {
   const warnings = vi.spyOn(process, "emitWarning").mockReturnValue();
   onTestFinished(() => warnings.mockRestore());
   const warning = '299 - "the kind \\"a\\" is not installed", 299 - "b, c"';
   const answer = (response: ServerResponse) => response.writeHead(200, { warning }).end(line("a"));
   const { kubeconfig } = await serve(answer, answer);
-  const events = follow({ kubeconfig, namespace: "shop", kinds: [], labelSelector: "" } as FollowOptions);
+  const events = follow({ kubeconfig });
   for (let connections = 0; connections < 2; connections++) await events.next();
   await events.return();
-  expect(warnings.mock.calls.map(([message]) => message)).toEqual([
-    expect.stringContaining('Did you mean "namespaces"?'),
-    expect.stringContaining("all kinds are followed"),
-    expect.stringContaining("objects with any labels are followed"),
-    'the kind "a" is not installed',
-    "b, c",
-  ]);
+  expect(warnings.mock.calls.map(([message]) => message)).toEqual(['the kind "a" is not installed', "b, c"]);
 });
 
 test.for<[object, RegExp]>([
+  [{ namespace: "shop" }, /Did you mean "namespaces"/],
+  [{ kinds: [] }, /all kinds are followed/],
+  [{ namespaces: undefined }, /all namespaces are followed/],
+  [{ labelSelector: "" }, /any labels/],
+  [{ kubeconfig: undefined }, /the default cluster/],
   [{ kinds: [""] }, /none of which is empty/],
   [{ namespaces: [undefined] }, /none of which is empty/],
   [{ namespaces: "shop" }, /must be an array/],
@@ -91,6 +90,7 @@ test.for<[object, RegExp]>([
   [{ showSecrets: "no" }, /true or false/],
 ])("%j is rejected, also for repairs", async ([options, message]) => {
   await expect(follow(options).next()).rejects.toThrow(message);
+  await expect(follow(options).next()).rejects.toThrow(TypeError);
   await expect(followNats({ servers: "127.0.0.1:1", repair: options }).next()).rejects.toThrow(message);
 });
 

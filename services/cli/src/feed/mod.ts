@@ -5,7 +5,7 @@ import type { FeedEvent, FeedObject } from "@keelson/history/feed-events";
 import { type FeedSource, followLines, streamSource } from "@keelson/history/internal";
 import type { Logger } from "@keelson/ports";
 import { createScope } from "@keelson/process";
-import { checkFollowNatsOptions, checkFollowOptions, warn } from "./check-options.ts";
+import { checkFollowNatsOptions, checkFollowOptions } from "./check-options.ts";
 import { clusterSource } from "./cluster-source.ts";
 import { configLoader } from "./config-loader.ts";
 import type { ClusterOptions, FollowNatsOptions, FollowOptions, ReadOptions } from "./options.ts";
@@ -58,7 +58,8 @@ export async function* followNats<T = FeedObject>(options: FollowNatsOptions): A
 }
 
 function apiSourceOf(options: ClusterOptions): FeedSource {
-  return clusterSource(configLoader(options), { selection: options, onWarning: warn });
+  const onWarning = (message: string): void => process.emitWarning(message, "KeelsonWarning");
+  return clusterSource(configLoader(options), { selection: options, onWarning });
 }
 
 async function* readEvents<T>(source: FeedSource, options: ReadOptions): AsyncGenerator<FeedEvent<T>, void> {

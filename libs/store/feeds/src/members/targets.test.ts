@@ -52,3 +52,7 @@ test("what is no endpoint is refused, and what has no records is tried again", a
   await expect(targetsOf(["ftp://one:1"])).rejects.toMatchObject({ code: "store.bad-endpoint", retryable: false });
   await expect(targetsOf(["srv://empty.example"])).rejects.toMatchObject({ code: "net.unknown-name", retryable: true });
 });
+
+test("a client with certificates does not fall back to records without TLS", async () => {
+  await expect(targetsOf(["srv://example.com/a"], {})).rejects.toMatchObject({ code: "net.unknown-name" });
+});

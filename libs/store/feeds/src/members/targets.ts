@@ -31,21 +31,23 @@ export async function resolveTargets({ endpoints, tls, names }: TargetsOptions):
   const all = await Promise.all(
     endpoints.map(async (endpoint) => {
       const domain = /^srv:\/\/([^/]+)\/?([^/]*)$/.exec(endpoint);
-      const urls = domain === null ? [endpoint] : await recordedUrls(names, domain[1] ?? "", domain[2] ?? "");
+      const urls = domain === null ? [endpoint] : await recordedUrls({ names, tls }, domain[1] ?? "", domain[2] ?? "");
       return (await Promise.all(urls.map((url) => targetsOf(url, tls !== undefined, names)))).flat();
     }),
   );
   return [...new Map(all.flat().map((target) => [target.address, target])).values()];
 }
 
-/** Records without TLS are used only when there are none with TLS. */
-async function recordedUrls(names: Names, domain: string, name: string): Promise<string[]> {
+/** Records without TLS are used only when there are none with TLS, and never by a client that was given TLS settings. */
+async function recordedUrls(
+  { names, tls }: Pick<TargetsOptions, "names" | "tls">,
+  domain: string,
+  name: string,
+): Promise<string[]> {
   const suffix = name === "" ? "" : `-${name}`;
   const problems: string[] = [];
-  for (const [service, scheme] of [
-    ["etcd-client-ssl", "https"],
-    ["etcd-client", "http"],
-  ]) {
+  const secure = ["etcd-client-ssl", "https"];
+  for (const [service, scheme] of tls === undefined ? [secure, ["etcd-client", "http"]] : [secure]) {
     try {
       const records = await names.services(`_${service}${suffix}._tcp.${domain}`);
       return records.map((record) => `${scheme}://${authorityOf(record)}`);
