@@ -16,9 +16,9 @@ export function storeClient(options: ClusterOptions, layout: Layout): EtcdClient
   return createEtcdClient({
     rpcClient: createGrpcClient(),
     endpoints: storeClientUrls(options),
-    ...(!options.insecureStore && {
-      tls: { ca: pem("store-ca.crt"), certificate: pem("store-client.crt"), key: pem("store-client.key") },
-    }),
+    tls: options.insecureStore
+      ? undefined
+      : { ca: pem("store-ca.crt"), certificate: pem("store-client.crt"), key: pem("store-client.key") },
     clock: createNodeClock(),
     telemetry: { logger: silent },
   });
