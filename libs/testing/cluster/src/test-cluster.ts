@@ -3,10 +3,10 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
 import { AppError, messageOf } from "@keelson/base";
+import { checkOptions } from "@keelson/base/internal";
 import { accessFile, type ClusterAccess, type ClusterOptions, type ResetResult, startTag } from "./contract.ts";
 import { callControl } from "./control-client.ts";
 import { type Host, launchHost, runKeelson } from "./launch.ts";
-import { checkOptions } from "./options.ts";
 
 export type SavedHistoryOptions = {
   /** A tag or a revision. Default: the end of the last reset, or the start. */
@@ -76,7 +76,8 @@ export class TestCluster {
   }
 
   /** Makes every object equal to what it was at the tag, past finalizers and admission. Open watches see each change. */
-  reset(tag: string = startTag): Promise<ResetResult> {
+  async reset(tag: string = startTag): Promise<ResetResult> {
+    if (typeof tag === "object" || tag === "") throw new TypeError("reset takes the name of a tag, as a string");
     return callControl(this.#access, `reset?name=${encodeURIComponent(tag)}`);
   }
 
@@ -84,8 +85,7 @@ export class TestCluster {
   async saveHistory(file: string, options: SavedHistoryOptions = {}): Promise<string> {
     checkOptions("saveHistory", options, { known: ["since"], whenEmpty: { since: "it begins at the last reset" } });
     const path = resolve(file);
-    const given = options.since === "" ? undefined : options.since;
-    const since = given ?? (await callControl<ResetResult>(this.#access, "last-reset")).revision;
+    const since = options.since ?? (await callControl<ResetResult>(this.#access, "last-reset")).revision;
     makeIgnoredDirectory(dirname(path), { mode: 0o777 });
     await runKeelson(["export", `--kubeconfig=${this.kubeconfig}`, `--since=${since}`, `--output=${path}`]);
     return path;
