@@ -1,7 +1,7 @@
 // What an operation of Helm did to a cluster, and what a plan said that it would do, as comparable lines.
 import { createNodeClock } from "@keelson/adapters/node";
 import { type JsonObject, type KubeObject, resourceId, textAt } from "@keelson/api";
-import { type ApiClient, formatApiJson, listCluster } from "@keelson/control";
+import { type ApiClient, listCluster } from "@keelson/control";
 import { withoutBookkeeping } from "@keelson/history";
 import type { Report } from "@keelson/plan/report";
 
@@ -69,7 +69,7 @@ function podFacts(pod: KubeObject, state: State): readonly string[] {
 function contentOf(object: KubeObject): string {
   const { metadata, ...rest } = withoutBookkeeping(object as JsonObject, { hasStatus: false }) as KubeObject;
   const { "deployment.kubernetes.io/revision": _, ...annotations } = metadata.annotations ?? {};
-  return formatApiJson([rest, metadata.labels, annotations]);
+  return JSON.stringify([rest, metadata.labels, annotations]);
 }
 
 /**

@@ -2,7 +2,6 @@
 // memory: the previous version comes from the store.
 import { decodeStored, type JsonObject, objectAt, textAt } from "@keelson/api";
 import { AppError, equalBytes, keyAfter, text, utf8 } from "@keelson/base";
-import { formatApiJson } from "@keelson/control";
 import { type EtcdClient, prefixRange, type StoreEntry, type WriteCause } from "@keelson/feeds";
 import {
   changedPaths,
@@ -134,7 +133,7 @@ function isStored(entry: StoreEntry | undefined, value: Uint8Array | undefined):
 /** As the API server stores an object: type and metadata first, and without a resource version. */
 function encode({ kind, apiVersion, metadata: all, ...rest }: JsonObject): Uint8Array {
   const { resourceVersion: _, ...metadata } = objectAt(all);
-  return utf8(formatApiJson({ kind, apiVersion, metadata, ...rest }));
+  return utf8(JSON.stringify({ kind, apiVersion, metadata, ...rest }));
 }
 
 function objectIn(entry: Pick<StoreEntry, "value"> | undefined): JsonObject | undefined {

@@ -43,7 +43,6 @@ export { inParallel } from "./discovery/in-parallel.ts";
 export { discoverResources } from "./discovery/discover.ts";
 export type { ClusterListing, ListClusterOptions, ResourceListOptions, Unlisted } from "./discovery/list-cluster.ts";
 export { createPatientClient, listCluster, listResource } from "./discovery/list-cluster.ts";
-export { formatApiJson } from "./client/json.ts";
 export type { Informer, InformerOptions, InformerSource, Informers } from "./informer/contract.ts";
 export type { FeedHooks, InformersOptions } from "./informer/informers.ts";
 export { createInformers } from "./informer/informers.ts";

@@ -77,7 +77,7 @@ export function isTerminalPhase(phase: string | undefined): boolean {
 /** Seconds between the stop signal and SIGKILL. */
 export function graceSeconds(pod: Pod): number {
   const asked = isTerminating(pod) ? pod.metadata?.deletionGracePeriodSeconds : undefined;
-  return asked ?? pod.spec?.terminationGracePeriodSeconds ?? gracePeriodDefaultSeconds;
+  return Number(asked ?? pod.spec?.terminationGracePeriodSeconds ?? gracePeriodDefaultSeconds);
 }
 
 /** `name_namespace(uid)`, as kubelets name pods in messages. */

@@ -1,6 +1,6 @@
 // The CSI drivers that are registered on this node, and their description in the API: the CSINode, and the Node's topology labels
 // and node ID annotation.
-import { jsonEqual, resources, type CSINode, type CSINodeDriver, type Node } from "@keelson/api";
+import { jsonEqual, resources, type CSINode, type CSINodeDriver, type Node, numberAt } from "@keelson/api";
 import type { Init } from "@keelson/base";
 import type { CsiCapabilities } from "@keelson/pods";
 import type { RpcChannel, RpcMethod } from "@keelson/ports";
@@ -88,8 +88,10 @@ export class CsiDrivers implements PluginHandler {
     const { client, clock } = this.#world;
     let periodSeconds: number | undefined;
     try {
-      periodSeconds = objectIfFound(await client.get(resources.csidrivers, name))?.spec
-        .nodeAllocatableUpdatePeriodSeconds;
+      periodSeconds = numberAt(
+        objectIfFound(await client.get(resources.csidrivers, name))?.spec,
+        "nodeAllocatableUpdatePeriodSeconds",
+      );
       if (periodSeconds === undefined) return;
       const { maxVolumesPerNode } = await driver.call(csi.Node.NodeGetInfo, {});
       if (maxVolumesPerNode === driver.info.maxVolumesPerNode) return;

@@ -14,7 +14,6 @@ import {
   strategyOf,
 } from "@keelson/api";
 import { utf8 } from "@keelson/base";
-import { formatApiJson } from "@keelson/control";
 import { threeWayPatch } from "./apply-patch.ts";
 import type { Write } from "./dry-runs.ts";
 
@@ -32,7 +31,7 @@ export function estimateApply(type: ResourceType, apply: Apply): Pick<Write, "wa
   const kind = builtinKinds.byResource(type.group, type.version, type.resource);
   if (kind?.definition === undefined) return { wanted: withoutSchema(apply) };
   const writer = { manager: fieldManager, subresource: "", now: live.metadata.creationTimestamp ?? "" };
-  const applied = applyConfiguration(kind, live, utf8(formatApiJson(manifest)), {
+  const applied = applyConfiguration(kind, live, utf8(JSON.stringify(manifest)), {
     ...writer,
     force: isForced,
     fieldValidation: "Strict",

@@ -1,6 +1,5 @@
 // The fields that a write changes. They come from the cluster's own versions of the object, of which the copy holds only a part.
 import { type JsonObject, type KubeObject, resourceId, type ResourceType } from "@keelson/api";
-import { formatApiJson } from "@keelson/control";
 import { templatePathOf } from "@keelson/findings";
 import { changedPaths, formatPath, hideSecretValues, type Path, valueAt, withoutBookkeeping } from "@keelson/history";
 import type { Write } from "../cluster/dry-runs.ts";
@@ -30,8 +29,8 @@ export function fieldEdits({ type, live, wanted }: Write): readonly FieldEdit[] 
 export function changedField({ path, from, to }: FieldEdit): ChangedField {
   return {
     path: formatPath(path),
-    ...(from !== undefined && { before: formatApiJson(from) }),
-    ...(to !== undefined && { after: formatApiJson(to) }),
+    ...(from !== undefined && { before: JSON.stringify(from) }),
+    ...(to !== undefined && { after: JSON.stringify(to) }),
   };
 }
 

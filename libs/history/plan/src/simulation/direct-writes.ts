@@ -11,6 +11,7 @@ import {
   type ResourceType,
   strategicMergePatch,
   stringsAt,
+  parseExactJson,
 } from "@keelson/api";
 import type { ApiClient, ApiOutcome } from "@keelson/control";
 import type { InMemoryServer } from "@keelson/service-apiserver";
@@ -71,7 +72,7 @@ type Patch = { readonly kind: Kind; readonly patch: unknown; readonly type: Patc
 function patched(object: KubeObject | undefined, { kind, patch, type }: Patch): unknown {
   if (object === undefined || kind.definition === undefined) return undefined;
   // A request leaves out the fields that are undefined.
-  const sent: unknown = JSON.parse(JSON.stringify(patch));
+  const sent: unknown = parseExactJson(JSON.stringify(patch));
   // Patching copies all that it is given.
   const { spec: _spec, ...rest } = object;
   if (type === "merge") return { ...object, ...(mergePatch(rest, sent) as object) };

@@ -18,7 +18,6 @@ import type {
 import { AttemptTimeout } from "./attempt-timeout.ts";
 import { callJson, type Exchange, openStream } from "./exchange.ts";
 import { identityHeaders } from "./identity.ts";
-import { formatApiJson } from "./json.ts";
 import type { ClientConfig } from "./kubeconfig.ts";
 import { listPageShrink, listPageSize } from "./limits.ts";
 import { dropManagedFields, podsWithoutOwners } from "./managed-fields.ts";
@@ -141,7 +140,7 @@ function writes(
         fieldManager: options.fieldManager,
         force: options.force,
       });
-      const body = utf8(formatApiJson(patch));
+      const body = utf8(JSON.stringify(patch));
       // Without a precondition, a second attempt would undo what others wrote after the first. An apply may also create.
       const repeatable = options.type !== "apply" && hasPrecondition(patch, "resourceVersion");
       return (await callJson(exchange, {
@@ -196,7 +195,7 @@ const patchContentTypes: Readonly<Record<PatchType, string>> = {
 };
 
 function jsonBody(value: unknown): { readonly body: Uint8Array; readonly contentType: string } {
-  return { body: utf8(formatApiJson(value)), contentType: "application/json" };
+  return { body: utf8(JSON.stringify(value)), contentType: "application/json" };
 }
 
 type RawList = {

@@ -1,8 +1,8 @@
 // Reads API server responses: whole JSON bodies, and the lines of a watch stream.
+import { parseExactJson } from "@keelson/api";
 import { AppError, concatBytes, messageOf, text } from "@keelson/base";
 import type { HttpClientResponse } from "@keelson/ports";
 import type { ApiFailure } from "./contract.ts";
-import { parseApiJson } from "./json.ts";
 import { responseBytesMax, watchLineBytesMax } from "./limits.ts";
 import { LineSplitter } from "./lines.ts";
 import { withoutOwners } from "./managed-fields.ts";
@@ -42,7 +42,7 @@ export async function* readWatchLines(body: AsyncIterable<Uint8Array>, withOwner
 
 function parseJson(json: string): unknown {
   try {
-    return parseApiJson(json);
+    return parseExactJson(json);
   } catch (error) {
     throw new AppError("api.malformed", `the API server sent malformed JSON: ${messageOf(error)}`, { cause: error });
   }

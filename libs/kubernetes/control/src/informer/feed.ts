@@ -7,13 +7,13 @@ import {
   type KubeObject,
   type ObjectKey,
   type ObjectLike,
+  parseExactJson,
   type ResourceType,
 } from "@keelson/api";
 import { AppError, emptyBytes, must, startsWithBytes, text, utf8 } from "@keelson/base";
 import type { Clock, Timer } from "@keelson/ports";
 import type { RevisionEvent } from "@keelson/wire";
 import { type RepairSink, type RepairSource, type ResourceEvent, traceOfCause } from "@keelson/feeds";
-import { formatApiJson, parseApiJson } from "../client/json.ts";
 import { withoutOwners } from "../client/managed-fields.ts";
 import { revisionPauseMs } from "./limits.ts";
 import { logResource, objectKeyOf, storageKey } from "./storage-key.ts";
@@ -65,7 +65,7 @@ export function isOpaque({ value }: ResourceEvent): boolean {
 /** Undefined if the value is not an object: any client of the store can write arbitrary bytes under these keys. */
 function storedObject(value: Uint8Array): ObjectLike | undefined {
   try {
-    const parsed = parseApiJson(withoutOwners(text(value)));
+    const parsed = parseExactJson(withoutOwners(text(value)));
     return typeof parsed === "object" && parsed !== null && !Array.isArray(parsed) ? parsed : undefined;
   } catch {
     return undefined;
@@ -157,5 +157,5 @@ function eventOf(
 
 function encode(object: ObjectLike): Uint8Array {
   const { resourceVersion: _revision, ...metadata } = object.metadata ?? {};
-  return utf8(formatApiJson({ ...object, metadata }));
+  return utf8(JSON.stringify({ ...object, metadata }));
 }

@@ -62,7 +62,7 @@ function planJobs(
   const sinceMs = Math.max(parseTime(cron.status?.lastScheduleTime) ?? createdMs(cron), context.changedMs);
   const dueMs = latestTime(schedule, sinceMs, context.nowMs);
   const wake = earliest(nextTime(schedule, dueMs ?? sinceMs));
-  const tooLateMs = context.nowMs - (cron.spec.startingDeadlineSeconds ?? Infinity) * 1000;
+  const tooLateMs = context.nowMs - Number(cron.spec.startingDeadlineSeconds ?? Infinity) * 1000;
   if (dueMs === undefined || dueMs <= tooLateMs) return { ...idle, ...wake };
   const start = startJob(view, { cron, running, job: jobFor(cron, dueMs, formatLocalTime(schedule, dueMs)) });
   const missed = hasMoreTimes(schedule, [Math.max(sinceMs, tooLateMs), context.nowMs], missedTimesMax);

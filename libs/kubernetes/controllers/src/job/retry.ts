@@ -63,5 +63,7 @@ export function finishedAtMs(pod: Pod): number {
   const notReadyMs = ready?.status === "False" ? parseTime(ready.lastTransitionTime) : undefined;
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;
   const deletedMs = parseTime(deletionTimestamp ?? undefined);
-  return notReadyMs ?? (deletedMs === undefined ? createdMs(pod) : deletedMs - deletionGracePeriodSeconds * 1000);
+  return (
+    notReadyMs ?? (deletedMs === undefined ? createdMs(pod) : deletedMs - Number(deletionGracePeriodSeconds) * 1000)
+  );
 }

@@ -60,5 +60,5 @@ export function deadlineMs(job: Job): number | undefined {
   const seconds = job.spec?.activeDeadlineSeconds;
   return started === undefined || seconds === undefined || job.spec?.suspend === true
     ? undefined
-    : started + seconds * 1000;
+    : started + Number(seconds) * 1000;
 }

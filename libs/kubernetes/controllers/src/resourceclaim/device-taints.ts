@@ -20,6 +20,7 @@ import {
   trigger,
   viewIndex,
 } from "@keelson/api";
+import { compareInt64 } from "../shared/int64.ts";
 import { hasResourceClaims } from "@keelson/api/internal";
 import { eventAbout } from "../shared/events.ts";
 import { isActive } from "../shared/pods.ts";
@@ -95,7 +96,7 @@ function planDeviceEviction(view: ObjectView, key: ObjectKey, { nowMs }: PlanCon
 function noExecuteTaints(view: ObjectView, { driver, pool, device: name }: DeviceRequestAllocationResult): Taint[] {
   const published = view
     .by(resources.resourceslices, "pool", poolKey(driver, pool))
-    .toSorted((a, b) => b.spec.pool.generation - a.spec.pool.generation)
+    .toSorted((a, b) => compareInt64(b.spec.pool.generation, a.spec.pool.generation))
     .flatMap(({ spec }) => spec.devices ?? []);
   const device = published.find((one) => one.name === name) ?? { name };
   const taints = deviceTaints({ driver, pool, device }, view.list(resources.devicetaintrules));

@@ -12,6 +12,7 @@ import {
   resources,
   type ResourceType,
 } from "@keelson/api";
+import { compareInt64, nextInt64 } from "./int64.ts";
 import { objectNameMax, sameJson, suffixedName, templateHash } from "./names.ts";
 import { candidatesOf } from "./indexes.ts";
 import { claim, controllerReference } from "./owners.ts";
@@ -59,8 +60,8 @@ export function planHistory(view: ObjectView, request: HistoryRequest): History 
   const nameOf = (hash: string): string => suffixedName(base, hash, objectNameMax);
   const isTaken = (suffix: string): boolean =>
     view.get(resources.controllerrevisions, `${owner.metadata?.namespace ?? ""}/${nameOf(suffix)}`) !== undefined;
-  const revisions = [...view.by(resources.controllerrevisions, "owner", owner.metadata?.uid ?? "")].sort(
-    (a, b) => a.revision - b.revision,
+  const revisions = [...view.by(resources.controllerrevisions, "owner", owner.metadata?.uid ?? "")].sort((a, b) =>
+    compareInt64(a.revision, b.revision),
   );
   const data: JsonObject = { spec: { template: { ...(template as unknown as JsonObject), $patch: "replace" } } };
   const highest = revisions.at(-1)?.revision ?? 0;
@@ -72,9 +73,9 @@ export function planHistory(view: ObjectView, request: HistoryRequest): History 
     hash = templateHash(template, i);
   const name = nameOf(hash);
   const actions: Action[] = [];
-  if (present === undefined) actions.push(creation(request, { hash, name, data, revision: highest + 1 }));
+  if (present === undefined) actions.push(creation(request, { hash, name, data, revision: nextInt64(highest) }));
   else if (present.revision < highest) {
-    const bumped: ControllerRevision = { ...present, revision: highest + 1 };
+    const bumped: ControllerRevision = { ...present, revision: nextInt64(highest) };
     actions.push({ verb: "update", type: resources.controllerrevisions, object: bumped });
   }
   const current = present?.metadata.name ?? name;
@@ -92,7 +93,7 @@ export function planHistory(view: ObjectView, request: HistoryRequest): History 
   return {
     hash: present?.metadata.labels?.[request.hashLabel] ?? hash,
     name: current,
-    revision: present?.revision === highest ? highest : highest + 1,
+    revision: present?.revision === highest ? highest : nextInt64(highest),
     actions,
     revisions,
   };

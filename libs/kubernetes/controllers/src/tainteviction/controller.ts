@@ -112,7 +112,7 @@ export function evictionTime(
     if (matching.length === 0) return nowMs;
     const seconds = Math.min(
       ...matching.map(({ tolerationSeconds }) =>
-        tolerationSeconds === undefined ? Infinity : Math.max(0, tolerationSeconds),
+        tolerationSeconds === undefined ? Infinity : Math.max(0, Number(tolerationSeconds)),
       ),
     );
     if (seconds === Infinity) continue;

@@ -74,7 +74,7 @@ export class NodeState implements NodeView {
     );
     const images = new Map<string, number>();
     for (const image of node.status?.images ?? [])
-      for (const name of image.names ?? []) images.set(name, image.sizeBytes ?? 0);
+      for (const name of image.names ?? []) images.set(name, Number(image.sizeBytes ?? 0));
     this.images = images;
   }
 

@@ -81,7 +81,7 @@ class Search {
       const matching = this.#offersFor(alternative);
       // Leaving out devices that are in use lets a request for more than are free fail without a search.
       const offers = isAll ? matching : matching.filter((offer) => this.#isFree({ ...offer, claim, alternative }));
-      const count = isAll ? offers.length : (alternative.count ?? 1);
+      const count = isAll ? offers.length : Number(alternative.count ?? 1);
       const total = count + this.choices.filter((choice) => choice.claim === claim).length;
       if (count === 0 || total > claimDevicesMax || (isAll && !this.#node.isComplete)) return false;
       const pick = (first: number, left: number): boolean => {

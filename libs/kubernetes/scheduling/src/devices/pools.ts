@@ -65,7 +65,8 @@ export class NodeDevices {
 
   #addPool(key: string, node: Node, view: DeviceView): void {
     const all = view.slicesOfPool(key);
-    const generation = all.reduce((newest, { spec }) => Math.max(newest, spec.pool.generation), 0);
+    // Some drivers use the time in nanoseconds, which is a bigint, so Math.max would throw.
+    const generation = all.map(({ spec }) => spec.pool.generation).reduce((a, b) => (b > a ? b : a), 0);
     const slices = all.filter(({ spec }) => spec.pool.generation === generation);
     if (slices.length !== slices[0]?.spec.pool.resourceSliceCount) {
       this.isComplete = false;

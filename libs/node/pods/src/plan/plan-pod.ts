@@ -91,7 +91,7 @@ export function activeDeadlineMs({ pod, memory }: Pick<PlanInput, "pod" | "memor
   const seconds = pod.spec?.activeDeadlineSeconds;
   if (seconds === undefined) return undefined;
   const ageWhenAcceptedMs = Math.max(0, memory.acceptedWallMs - startMs(pod, memory));
-  return memory.acceptedMs - ageWhenAcceptedMs + seconds * 1000;
+  return memory.acceptedMs - ageWhenAcceptedMs + Number(seconds) * 1000;
 }
 
 /** `status.startTime`, or when this kubelet accepted the pod, on the wall clock. */
@@ -288,7 +288,7 @@ function planRunning(input: PlanInput, container: Container, running: RuntimeCon
     return planResize(input, container, running);
   }
   const probe = failed === "startup" ? container.startupProbe : container.livenessProbe;
-  const grace = probe?.terminationGracePeriodSeconds ?? podGraceSeconds;
+  const grace = Number(probe?.terminationGracePeriodSeconds ?? podGraceSeconds);
   const why = `failed ${failed} probe`;
   if (initContainers(pod).includes(container)) return stop(`Init container ${container.name} ${why}`, grace, true);
   const isRestart = policyOf(pod, container) !== "Never";

@@ -3,7 +3,6 @@ import { readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type JsonObject, listAt, objectsAt } from "@keelson/api";
 import { AppError, documentText, must } from "@keelson/base";
-import { formatApiJson } from "@keelson/control";
 import type { ManifestObject } from "@keelson/control/manifests";
 import type { Send } from "@keelson/plan";
 import type { ChartRequest, Charts, PublishedChart, RenderedChart, Unrendered } from "@keelson/plan/internal";
@@ -139,7 +138,7 @@ async function valueFlags(
   const flags: string[] = [];
   for (const part of values) {
     const copy = join(scratch, `values-${flags.length}.yaml`);
-    if ("inline" in part) await writeFile(copy, formatApiJson(part.inline));
+    if ("inline" in part) await writeFile(copy, JSON.stringify(part.inline));
     else {
       const path = await pathWithin(
         must(sourceFor(sources, part.url)?.folder, "the source of values has a folder"),
@@ -171,7 +170,7 @@ async function postRendered(
   await using cleanup = new AsyncDisposableStack();
   const folder = await temporaryFolder(cleanup);
   const patches = objectsAt(postRenderer, "patches").map(({ patch, target }) => ({ patch, target }));
-  await writeFile(join(folder, "chart.yaml"), objects.map((one) => formatApiJson(one)).join("\n---\n"));
+  await writeFile(join(folder, "chart.yaml"), objects.map((one) => JSON.stringify(one)).join("\n---\n"));
   await writeFile(
     join(folder, "kustomization.yaml"),
     JSON.stringify({ resources: ["chart.yaml"], patches, images: listAt(postRenderer, "images") }),

@@ -8,7 +8,7 @@ import type { AddressInfo } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { failure, type JsonObject } from "@keelson/api";
 import { messageOf } from "@keelson/base";
-import { type ApiResponse, formatApiJson, readResponse } from "@keelson/control";
+import { type ApiResponse, readResponse } from "@keelson/control";
 import type { Send } from "@keelson/plan";
 
 /** Changes the responses for some paths. It returns undefined for a request whose response passes as it is. */
@@ -65,5 +65,5 @@ async function serve({ send, request, response, url }: Exchange, rewrites: reado
 }
 
 function respond(response: ServerResponse, { code, body }: ApiResponse): void {
-  response.writeHead(code, { "content-type": json }).end(formatApiJson(body));
+  response.writeHead(code, { "content-type": json }).end(JSON.stringify(body));
 }

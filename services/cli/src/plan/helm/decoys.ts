@@ -16,7 +16,6 @@ import {
   parseExactJson,
   textAt,
 } from "@keelson/api";
-import { formatApiJson } from "@keelson/control";
 import type { ManifestObject } from "@keelson/control/manifests";
 import { withField } from "@keelson/history";
 import { createCa, type KeyPair } from "@keelson/pki";
@@ -93,7 +92,10 @@ export class Decoys {
     const config = replace(release["config"]);
     if (jsonEqual(config, release["config"])) return record;
     this.isUsed = true;
-    return { ...record, data: { release: encode(gzipSync(formatApiJson({ ...release, config })).toString("base64")) } };
+    return {
+      ...record,
+      data: { release: encode(gzipSync(JSON.stringify({ ...release, config })).toString("base64")) },
+    };
   }
 }
 

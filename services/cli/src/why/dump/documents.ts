@@ -1,7 +1,7 @@
 // Splits the text of a dump's file into documents. kubectl writes JSON documents one after another, and
 // `cluster-info dump` puts logs between them. A file may fill much of the memory, so its text has one character for each
 // byte of UTF-8, and the items of a list are decoded and parsed one at a time. Pure.
-import { isJsonObject, type JsonValue, parseYaml } from "@keelson/api";
+import { isJsonObject, type JsonValue, parseYaml, parseExactJson } from "@keelson/api";
 import { yamlLengthMax } from "./limits.ts";
 
 /** A container's log between the markers of `kubectl cluster-info dump`. */
@@ -50,7 +50,7 @@ function decoded(text: string): string {
 
 function jsonOf(text: string): JsonValue | undefined {
   try {
-    return JSON.parse(decoded(text)) as JsonValue;
+    return parseExactJson(decoded(text)) as JsonValue;
   } catch {
     return yamlOf(text); // YAML's flow style begins like JSON
   }
