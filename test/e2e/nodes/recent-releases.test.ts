@@ -75,7 +75,7 @@ describe.skipIf(whyNoMachine() !== undefined || !hasRegistry || availableParalle
       rmSync(folder, { recursive: true, force: true });
     });
 
-    test("a pod has its node's zone, a variable from a binary Secret, and the new Events", async () => {
+    test("a pod has its node's zone, and the new Events; a binary Secret is no variable", async () => {
       await kubectl("label", "node", "node-1", "topology.kubernetes.io/zone=east", "--overwrite");
       await apply({
         kind: "Secret",
@@ -84,10 +84,13 @@ describe.skipIf(whyNoMachine() !== undefined || !hasRegistry || availableParalle
       });
       const env = [
         { name: "ZONE", valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } } },
-        { name: "B", valueFrom: { secretKeyRef: { name: "binary", key: "B" } } },
       ];
       await run("plain", { containers: [shell("main", idle, { env })] });
-      expect(await exec("plain", 'echo "$ZONE $B"')).toBe("east a\uFFFD\uFFFD\uFFFD");
+      expect(await exec("plain", 'echo "$ZONE"')).toBe("east");
+      await create("binary", { containers: [shell("main", idle, { envFrom: [{ secretRef: { name: "binary" } }] })] });
+      await expect
+        .poll(() => kubectl("get", "pod/binary", "-o=jsonpath={..waiting.message}"), { timeout: 60_000 })
+        .toContain('key "B" of secret "binary" is not valid UTF-8');
       await expect.poll(() => kubectl("events", "--for=pod/plain"), { timeout: 60_000 }).toMatch(/Container started/);
     });
 

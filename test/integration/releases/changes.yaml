@@ -489,13 +489,6 @@ built:
   - change: "`FailedToRetrieveImagePullSecret` is reported only after a pull has failed"
     source: { release: "1.37", pulls: [138432] }
     test: [services/kubelet/src/pods/pull-records.test.ts, "a missing pull Secret is reported only if the pull fails"]
-  - change: "a container starts with a variable from a Secret that is not UTF-8; each invalid byte becomes U+FFFD"
-    source: { release: "1.37", pulls: [139168] }
-    test:
-      [
-        libs/node/pods/src/config/replaced-text.prop.test.ts,
-        "a variable from a binary Secret has U+FFFD for each invalid byte",
-      ]
   - change: "the kubelet's `eventRecordQPS`"
     source: { release: "1.37", pulls: [117119] }
     test: [services/kubelet/src/config.test.ts, "eventRecordQPS 0 is no limit"]
@@ -592,6 +585,9 @@ built:
     test: [services/kube-proxy/src/rule-loop.test.ts, "when its Node's address changes"]
 
 missing:
+  - change: "a container starts with a variable from a Secret that is not UTF-8"
+    source: { release: "1.37", pulls: [139168] }
+    because: "the runtime would turn each invalid byte into U+FFFD, so the container waits with `CreateContainerConfigError` instead"
   - change: "CEL's `includes()` in new expressions, with `--min-compatibility-version=1.37`"
     source: { release: "1.35", pulls: [133980] }
     because: "it is off by default. That value of the flag gets a warning that names the function"

@@ -1,5 +1,5 @@
 // Reads the file of a `fileKeyRef`. A container wrote it, so it may be a link out of the volume, a FIFO or huge.
-import { AppError, text } from "@keelson/base";
+import { AppError, strictText } from "@keelson/base";
 import type { FileTree } from "@keelson/ports";
 import { envFileBytesMax } from "../limits.ts";
 
@@ -15,7 +15,9 @@ export async function readEnvFile(files: FileTree, volume: string, path: string)
     if (pinned.facts.kind !== "file") throw unusable();
     const bytes = await files.read(pinned.path, { lastBytes: envFileBytesMax + 1, follow: true });
     if (bytes.length > envFileBytesMax) throw unusable();
-    return text(bytes);
+    const text = strictText(bytes);
+    if (text === undefined) throw new AppError("kubelet.env-file", `"${path}" is not valid UTF-8`);
+    return text;
   } finally {
     await pinned.release();
   }

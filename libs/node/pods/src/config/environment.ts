@@ -1,8 +1,7 @@
 // A container's environment: literal values, references to the pod, its resources, ConfigMaps and Secrets. Values
-// found earlier may be used in later ones as $(NAME).
+// found earlier may be used in later ones as $(NAME). A value reaches the container unchanged, or the container does not start.
 import type { ConfigMap, Container, EnvVar, FileKeySelector, Pod, Secret } from "@keelson/api";
 import { decodeBase64, strictText } from "@keelson/base";
-import { replacedText } from "./replaced-text.ts";
 import { envFileValue } from "./env-file.ts";
 import { formatMap } from "./format-map.ts";
 import { resourceValue, type Allocatable } from "./resource-value.ts";
@@ -32,7 +31,7 @@ export type Environment =
   | { readonly ok: false; readonly message: string };
 
 export function environmentOf(input: EnvironmentInput): Environment {
-  const variables = new Map<string, string>(input.services);
+  const variables = new Map<string, Value>(input.services);
   for (const source of input.container.envFrom ?? []) {
     const found =
       source.configMapRef === undefined
@@ -44,14 +43,36 @@ export function environmentOf(input: EnvironmentInput): Environment {
   for (const variable of input.container.env ?? []) {
     const value = valueOf(input, variable, variables);
     if (value === undefined) continue;
-    if (typeof value !== "string") return { ok: false, message: value.problem };
+    if (typeof value !== "string" && "problem" in value) return { ok: false, message: value.problem };
     variables.set(variable.name, value);
+  }
+  return asText(variables);
+}
+
+/** Bytes of a Secret that are not UTF-8. They do no harm if a later variable of the same name replaces them. */
+type Binary = { readonly source: string };
+type Value = string | Binary;
+
+/**
+ * Runtimes pass the environment on as JSON, which would turn each byte that is not UTF-8 into U+FFFD. They reject a NUL
+ * byte themselves, but runc quotes the value when it does, and that message would become the pod's status.
+ */
+function asText(values: ReadonlyMap<string, Value>): Environment {
+  const variables = new Map<string, string>();
+  for (const [name, value] of values) {
+    const refuse = (reason: string): Environment => ({
+      ok: false,
+      message: `environment variable "${name}" cannot be set: ${reason}; mount the value as a file instead`,
+    });
+    if (typeof value !== "string") return refuse(`${value.source} is not valid UTF-8`);
+    if (value.includes("\0")) return refuse("its value contains a NUL byte");
+    variables.set(name, value);
   }
   return { ok: true, variables };
 }
 
 type Reference = { readonly name?: string | undefined; readonly optional?: boolean | undefined } | undefined;
-type Data = Readonly<Record<string, string>>;
+type Data = Readonly<Record<string, Value>>;
 
 function configMapData({ references }: EnvironmentInput, reference: Reference): Data | string {
   const name = reference?.name ?? "";
@@ -64,7 +85,10 @@ function secretData({ references }: EnvironmentInput, reference: Reference): Dat
   const name = reference?.name ?? "";
   const found = references.secret(name);
   if (found === undefined) return reference?.optional === true ? {} : `secret "${name}" not found`;
-  return Object.fromEntries(Object.entries(found.data ?? {}).map(([key, value]) => [key, decodedText(value)]));
+  const entries = Object.entries(found.data ?? {});
+  return Object.fromEntries(
+    entries.map(([key, value]) => [key, decodedText(value) ?? { source: `key "${key}" of secret "${name}"` }]),
+  );
 }
 
 type Problem = { readonly problem: string };
@@ -72,10 +96,10 @@ type Problem = { readonly problem: string };
 function valueOf(
   input: EnvironmentInput,
   variable: EnvVar,
-  known: ReadonlyMap<string, string>,
-): string | Problem | undefined {
+  known: ReadonlyMap<string, Value>,
+): Value | Problem | undefined {
   const source = variable.valueFrom;
-  if (source === undefined) return expandReferences(variable.value ?? "", known);
+  if (source === undefined) return expandValue(variable.value ?? "", known);
   if (source.fieldRef !== undefined) return fieldValue(input, source.fieldRef.fieldPath);
   if (source.resourceFieldRef !== undefined) {
     const found = resourceValue(input.pod, input.container, source.resourceFieldRef, input.allocatable);
@@ -104,8 +128,21 @@ function fileValue(file: string | undefined, selector: FileKeySelector): string 
   return found.value ?? (optional ? undefined : { problem: `environment variable key "${key}" not found in ${where}` });
 }
 
+/** A text that refers to bytes which are not UTF-8 is as unusable as they are. */
+function expandValue(text: string, known: ReadonlyMap<string, Value>): Value {
+  let binary: Binary | undefined;
+  const get = (name: string): string | undefined => {
+    const value = known.get(name);
+    if (typeof value !== "object") return value;
+    binary = value;
+    return "";
+  };
+  const expanded = expandReferences(text, { get });
+  return binary ?? expanded;
+}
+
 /** `$(NAME)` becomes the value of an earlier variable; `$$(NAME)` stays as `$(NAME)`; unknown names stay as they are. */
-export function expandReferences(value: string, known: ReadonlyMap<string, string>): string {
+export function expandReferences(value: string, known: Pick<ReadonlyMap<string, string>, "get">): string {
   return value.replace(/\$\$|\$\(([^)]*)\)/g, (match, name: string | undefined) =>
     match === "$$" ? "$" : (known.get(name ?? "") ?? match),
   );
@@ -147,8 +184,8 @@ export function fieldValue(input: Pick<EnvironmentInput, "pod" | "hostIps" | "po
   }
 }
 
-/** Secret data is validated on write; invalid base64 is read as empty. */
-function decodedText(base64: string): string {
+/** Undefined if the bytes are not UTF-8. */
+function decodedText(base64: string): string | undefined {
   const decoded = decodeBase64(base64);
-  return decoded.ok ? (strictText(decoded.bytes) ?? replacedText(decoded.bytes)) : "";
+  return decoded.ok ? strictText(decoded.bytes) : undefined;
 }
