@@ -12,6 +12,7 @@ import {
   type Node,
   type Pod,
 } from "@keelson/api";
+import type { ProgramResult } from "@keelson/ports";
 import { createScope, type Service } from "@keelson/process";
 import { createPodNetworkService } from "@keelson/service-pod-network";
 import { createMemoryApi } from "@keelson/control/memory-api";
@@ -191,6 +192,45 @@ describe.skipIf(reason !== undefined)(`pod network${reason === undefined ? "" : 
     expect(await web.place.ask(far.address, 80)).toBe(`far saw ${web.address}`);
   });
 
+  it("takes wrapped packets from nodes only, not from a stranger or a pod", async () => {
+    const dropped = async (node: Machine, chain: string): Promise<boolean> =>
+      /counter packets [1-9]/.test((await nft(node, `list chain ip keelson-pods ${chain}`)).stdout);
+    // Each sends through a tunnel of its own, with the address of the pod `far`.
+    const inject = async (from: Place): Promise<void> => {
+      from.ip(`link add tunnel type vxlan id 1 remote ${n1.address} dstport 8472`);
+      from.ip("link set tunnel up");
+      from.ip(`address add ${far.address}/32 dev tunnel`);
+      from.ip(`route add ${web.address}/32 dev tunnel src ${far.address}`);
+      from.ip(`neighbour add ${web.address} lladdr 02:4b:0a:63:01:00 dev tunnel`);
+      await from.tryToAsk(web.address, 4_999, "UDP");
+      from.ip("link del tunnel");
+    };
+    expect([await dropped(n1, "overlay-in"), await dropped(n2, "overlay-through")]).toEqual([false, false]);
+    await inject(outside);
+    await inject((await pod(n2, "sender", {})).place);
+    expect([await dropped(n1, "overlay-in"), await dropped(n2, "overlay-through")]).toEqual([true, true]);
+    expect((await n1.place.programs.run("conntrack", ["-L"])).stdout).not.toContain("dport=4999");
+  });
+
+  it.each([
+    "flush ruleset",
+    "flush table ip keelson-pods",
+    // The periodic check does not read the elements of sets, so only the kernel's report can undo this one.
+    "flush set ip keelson-pods isolated/ingress",
+    "insert rule ip keelson-pods ingress accept",
+  ])("enforces a policy again when the kernel reports `nft %s`, and then leaves the table alone", async (change) => {
+    await apply({ podSelector: { matchLabels: { app: "web" } } });
+    await eventually(() => neighbour.place.tryToAsk(web.address, 80), "silence");
+    // A table gets a new handle when it is written whole.
+    const handle = async () => /# handle (\d+)/.exec((await nft(n1, "-a list table ip keelson-pods")).stdout)?.[1];
+    const before = await handle();
+    expect((await nft(n1, change)).code).toBe(0);
+    await eventually(async () => [before, undefined].includes(await handle()), false);
+    const after = await handle();
+    expect(await neighbour.place.tryToAsk(web.address, 80)).toBe("silence");
+    expect(await handle()).toBe(after);
+  });
+
   it("finds the machine changed after a restart, and puts it right", async () => {
     await services.get("n1")?.stop();
     expect(await far.place.ask(web.address, 80)).toBe(`web saw ${far.address}`);
@@ -211,6 +251,10 @@ describe.skipIf(reason !== undefined)(`pod network${reason === undefined ? "" : 
     expect(routes.stdout).not.toContain("10.99.7.0/24");
     expect(routes.stdout).toContain("10.99.8.0/24");
   });
+
+  function nft({ place: own }: Machine, command: string): Promise<ProgramResult> {
+    return own.programs.run("nft", command.split(" "));
+  }
 
   function place(name: string): Place {
     const made = new Place(name);

@@ -126,6 +126,22 @@ describe.skipIf(reason !== undefined)(`unreachable nodes${reason === undefined ?
     expect(await verdicts()).toEqual([]);
   });
 
+  test("the rules are back as soon as the kernel reports a flush, with no periodic check", async () => {
+    await filter(n2, "accept");
+    await proxy.stop();
+    await startProxy("--iptables-sync-period=1h");
+    const nft = async (command: string) => (await n1.programs.run("nft", command.split(" "))).stdout;
+    const handle = async () => /# handle (\d+)/.exec(await nft("-a list table ip keelson-proxy"))?.[1];
+    for (const change of ["flush ruleset", "flush table ip keelson-proxy", "flush ruleset"]) {
+      const before = await handle();
+      await nft(change);
+      await eventually("a new table", async () => ![before, undefined].includes(await handle()));
+      const after = await handle();
+      await untilServedBy("n2", "n3");
+      expect(await handle(), "its own write is no change").toBe(after);
+    }
+  });
+
   async function createNode(index: number): Promise<void> {
     const conditions = [
       { type: "Ready", status: "True" },

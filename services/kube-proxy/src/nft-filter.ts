@@ -11,6 +11,7 @@ import {
   type TableListing,
 } from "@keelson/netrules";
 import type { Programs } from "@keelson/ports";
+import { ownTransaction } from "@keelson/process/internal";
 import type { Forwarder } from "./forwarder.ts";
 import { clientSetsKeptMax, comparedItemsMax, fullChecksEvery, writeTimeoutMs } from "./limits.ts";
 
@@ -91,7 +92,8 @@ export function removeRules(programs: Programs): Promise<void> {
 }
 
 /** Applies one transaction. Rejects with a retryable AppError. */
-export async function runNft(programs: Programs, input: string): Promise<void> {
+export async function runNft(programs: Programs, commands: string): Promise<void> {
+  const input = ownTransaction(commands);
   const { code, stderr } = await programs.run("nft", ["-f", "-"], { input, timeoutMs: writeTimeoutMs });
   if (code !== 0)
     throw new AppError("proxy.refused", `nft refused the rules: ${stderr.trim().slice(0, 500)}`, { retryable: true });

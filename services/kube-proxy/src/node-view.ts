@@ -1,5 +1,5 @@
 // What the proxy needs from Nodes: its own node's zone, addresses and deletion, and the addresses of the other nodes.
-import { jsonEqual, resources, type Node } from "@keelson/api";
+import { canonicalAddress, jsonEqual, resources, type Node, sourceAddressesOf } from "@keelson/api";
 import type { Informer, Informers } from "@keelson/control";
 
 const zoneLabel = "topology.kubernetes.io/zone";
@@ -12,7 +12,10 @@ export class NodeView {
   /** `onChange` runs after each change of this node. */
   constructor(informers: Informers, name: string, onChange: (view: NodeView) => void) {
     this.#name = name;
-    this.#nodes = informers.of<Node>(resources.nodes, { transform: usedFieldsOf });
+    this.#nodes = informers.of<Node>(resources.nodes, {
+      transform: usedFieldsOf,
+      indexes: { source: sourceAddressesOf },
+    });
     this.#nodes.onChange(({ key }) => {
       if (key === name) onChange(this);
     });
@@ -54,6 +57,11 @@ export class NodeView {
   /** Internal and external addresses of every node. */
   get allAddresses(): readonly string[] {
     return this.#nodes.list().flatMap(({ status }) => (status?.addresses ?? []).map(({ address }) => address));
+  }
+
+  /** Whether a connection from this address comes from a node. */
+  isNodeAddress(address: string): boolean {
+    return this.#nodes.by("source", canonicalAddress(address)).length > 0;
   }
 
   /** `listener` runs when any node comes, goes or changes its addresses. */

@@ -17,6 +17,7 @@ export class RuleChecker {
   readonly #onChecked: () => void;
   #checkedMs: number;
   #running: { isOutdated: boolean } | undefined;
+  #isRequested = false;
   /** Checks in a row whose result was discarded. */
   #discarded = 0;
 
@@ -29,7 +30,13 @@ export class RuleChecker {
 
   get dueInMs(): number {
     const { clock, checkPeriodMs } = this.#world;
-    return this.#running === undefined ? Math.max(0, this.#checkedMs + checkPeriodMs - clock.monoMs()) : checkPeriodMs;
+    if (this.#running !== undefined) return checkPeriodMs;
+    return this.#isRequested ? 0 : Math.max(0, this.#checkedMs + checkPeriodMs - clock.monoMs());
+  }
+
+  /** Makes a check due. One that is running may have read the rules too early, so it does not count. */
+  checkSoon(): void {
+    this.#isRequested = true;
   }
 
   /** To be called when the forwarder's desired state changes. */
@@ -48,6 +55,8 @@ export class RuleChecker {
     const { clock, forwarder, logger } = this.#world;
     const running = { isOutdated: false };
     this.#running = running;
+    const wasRequested = this.#isRequested;
+    this.#isRequested = false;
     try {
       if (!(await forwarder.check(() => running.isOutdated)))
         logger.log("warn", "the proxy rules were changed externally; rewriting them");
@@ -55,6 +64,7 @@ export class RuleChecker {
       if (!(error instanceof AppError)) throw error;
       logger.log("warn", "failed to check the proxy rules", { reason: messageOf(error) });
     }
+    if (wasRequested && running.isOutdated) this.#isRequested = true;
     this.#discarded = running.isOutdated ? this.#discarded + 1 : 0;
     this.#running = undefined;
     this.#checkedMs = clock.monoMs();

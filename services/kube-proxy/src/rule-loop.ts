@@ -33,6 +33,7 @@ export class RuleLoop {
   /** When the oldest pending change arrived. */
   #waitingSinceMs: number | undefined;
   #writtenMs: number | undefined;
+  /** Those of the rules that are written. Undefined makes the next step start from an empty state. */
   #nodePortCidrs: string | undefined;
 
   constructor(world: RuleLoopWorld) {
@@ -53,6 +54,18 @@ export class RuleLoop {
 
   /** Something changed. */
   wake(): void {
+    this.#wake();
+  }
+
+  /** Compares the kernel's rules with ours now, instead of at the next period. */
+  check(): void {
+    this.#checker.checkSoon();
+    this.#wake();
+  }
+
+  /** Writes all rules again, whatever the kernel has. */
+  rewrite(): void {
+    this.#nodePortCidrs = undefined;
     this.#wake();
   }
 

@@ -1,17 +1,19 @@
-// Proves that the metrics port, which authenticates no client, shows the proxy's flags only on loopback.
+// Proves that the metrics port, which authenticates no client, shows strangers neither the proxy's flags nor the names of nodes.
 import type { HttpRequest, HttpResponse, HttpServer } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { createZPages } from "@keelson/process/internal";
+import { reportPath } from "@keelson/reachability";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, onTestFinished, test } from "vitest";
 import type { ProxyConfig } from "./config.ts";
 import { createProxyService, type ProxyWorld } from "./service.ts";
 
 test.each([
-  ["127.0.0.1", 200],
-  ["::1", 200],
-  ["192.0.2.1", 404],
-])("a client at %s gets %i for /flagz", async (remoteAddress, expected) => {
+  ["127.0.0.1", 200, "/flagz"],
+  ["::1", 200, "/flagz"],
+  ["192.0.2.1", 404, "/flagz"],
+  ["192.0.2.1", 403, reportPath],
+])("a client at %s gets %i for %s", async (remoteAddress, expected, path) => {
   const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
   const handler = Promise.withResolvers<Parameters<HttpServer["listen"]>[1]>();
   const httpServer: HttpServer = {
@@ -30,6 +32,7 @@ test.each([
     httpServer,
     api: { servers: ["http://127.0.0.1:1"] },
     forwarder: { mode: "nftables" },
+    programs: {},
     hostname: "n1",
     zPages: createZPages({ component: "kube-proxy", flags: {} }, clock),
   } as unknown as ProxyWorld;
@@ -37,7 +40,7 @@ test.each([
   await proxy.start();
   onTestFinished(() => void proxy.stop());
   const statuses: number[] = [];
-  const request = { method: "GET", path: "/flagz", query: "", headers: {}, remoteAddress } as HttpRequest;
+  const request = { method: "GET", path, query: "", headers: {}, remoteAddress } as HttpRequest;
   const response = { head: (status: number) => statuses.push(status), end: () => undefined };
   await (
     await handler.promise

@@ -1,6 +1,8 @@
 // The Service proxy: watches Services and their endpoints, and keeps this node's forwarding rules in sync.
 import { createPrng, type Prng, productVersion, toHex } from "@keelson/base";
-import type { Clock, Entropy, HttpClient, HttpServer, OwnedScope, Programs, Telemetry } from "@keelson/ports";
+import { serviceTable } from "@keelson/netrules";
+import { resetTableName } from "@keelson/netrules/internal";
+import type { Clock, Entropy, HttpClient, HttpServer, OwnedScope, Programs, Scope, Telemetry } from "@keelson/ports";
 import {
   createApiClient,
   meterHttpClient,
@@ -12,8 +14,9 @@ import {
   type Informers,
 } from "@keelson/control";
 import type { Service } from "@keelson/process";
-import { isLoopbackClient, type ZPages } from "@keelson/process/internal";
+import { isLoopbackClient, monitorNftables, type ZPages } from "@keelson/process/internal";
 import { reportPath as reachabilityPath } from "@keelson/reachability";
+import { guardTable } from "./announcer/input-guard.ts";
 import { Announcer } from "./announcer/announcer.ts";
 import { reportPath } from "./announcer/peers.ts";
 import type { ProxyConfig } from "./config.ts";
@@ -136,6 +139,7 @@ class Proxy implements Service {
     this.#openPorts();
     this.#informers.start(scope);
     scope.run("ports", (own) => this.#ports.run(own));
+    scope.run("nftables monitor", (own) => this.#followKernel(own));
     scope.run("rules", async (own) => {
       // Keep the previous proxy's rules until the informers have synced; a partial view would drop Services.
       await this.#informers.synced();
@@ -157,6 +161,29 @@ class Proxy implements Service {
       ...(this.#rules.problem === undefined ? [] : [this.#rules.problem]),
       ...this.#informers.unsynced().map((resource) => `${resource} not in sync`),
     ];
+  }
+
+  /** Restores the proxy's tables as soon as another program has changed them. */
+  #followKernel(scope: Scope): Promise<void> {
+    const { forwarder, programs, telemetry } = this.#world;
+    const { logger } = telemetry;
+    const onChange = (table: string): void => {
+      const [, name] = table.split(" ");
+      if (table === guardTable) this.#announcer.restoreGuard();
+      else if (table === resetTableName) this.#monitor?.restoreResetTable();
+      else if (forwarder.mode === "nftables" && name === serviceTable) {
+        logger.log("warn", "the proxy rules were changed externally; rewriting them", { table });
+        this.#rules.rewrite();
+      }
+      // These tables are shared, and iptables cannot mark our own writes, so only a comparison can tell.
+      else if (forwarder.mode === "iptables" && (name === "nat" || name === "filter")) this.#rules.check();
+    };
+    const onListening = (): void => {
+      this.#announcer.restoreGuard();
+      this.#monitor?.restoreResetTable();
+      this.#rules.check();
+    };
+    return monitorNftables({ programs, logger, onChange, onListening }, scope);
   }
 
   #createMonitor(parts: { nodeName: string; recorder: EventRecorder; prng: Prng }): NodeMonitor | undefined {
@@ -186,14 +213,20 @@ class Proxy implements Service {
     const departures = this.#departures;
     const state = (path: string): Answer =>
       healthAnswer(path, this.#rules.health, { nowMs: clock.wallMs(), isLeaving: this.#view.node.isLeaving });
-    const health: Responder = async (path) => {
+    // The answers at these paths name nodes.
+    const isInside = (address: string | undefined): boolean =>
+      isLoopbackClient(address) || this.#view.node.isNodeAddress(address ?? "");
+    const forbidden = { status: 403, body: "only for the cluster's nodes\n" };
+    const health: Responder = async (path, { remoteAddress }) => {
+      if (path === missedNodesPath && !isInside(remoteAddress)) return forbidden;
       if (path === reportPath) return { status: 200, body: JSON.stringify(this.#announcer.report) };
       if (path === missedNodesPath) return { status: 200, body: this.#monitor?.witnesses.missedText ?? "" };
       return path.startsWith(departurePath) ? departureAnswer(await departures.fromHere(podOf(path))) : state(path);
     };
     // On loopback, where the kubelet asks for the whole cluster.
     const metrics: Responder = async (path, { headers, query, remoteAddress }) => {
-      if (path === reachabilityPath) return await this.#reachability.answer(query);
+      if (path === reachabilityPath)
+        return isInside(remoteAddress) ? await this.#reachability.answer(query) : forbidden;
       if (path === "/metrics") return { status: 200, body: telemetry.metrics.expose() };
       if (path.startsWith(departurePath)) return departureAnswer(await departures.fromEverywhere(podOf(path)));
       const zPages = isLoopbackClient(remoteAddress) ? this.#world.zPages : undefined;

@@ -3,6 +3,7 @@
 // rewritten at startup, after a failure, and after an external change.
 import { changeTable, type Family, replaceTable, type NftTable } from "@keelson/netrules";
 import type { Clock, Programs } from "@keelson/ports";
+import { ownTransaction } from "@keelson/process/internal";
 import { resyncMs, rewriteMs } from "./limits.ts";
 import { run } from "./machine/run.ts";
 
@@ -23,6 +24,8 @@ export class PacketFilter {
   #listing = "";
   #lookAtMs = 0;
   #rewriteAtMs = 0;
+  /** Set by `invalidate`, which may be called during a write. */
+  #isDamaged = false;
   #counted = noPackets;
   /** Since this process started, as of the last check. */
   dropped = noPackets;
@@ -33,9 +36,26 @@ export class PacketFilter {
     this.#clock = clock;
   }
 
+  /** The family and name of the table. */
+  get table(): string {
+    return this.#table;
+  }
+
+  /** The next write first compares the kernel's chains with ours. */
+  checkSoon(): void {
+    this.#lookAtMs = 0;
+  }
+
+  /** Another program has changed the table. The next write replaces it whole. */
+  invalidate(): void {
+    this.#isDamaged = true;
+  }
+
   /** Brings the kernel's table to `wanted` in one transaction. */
   async write(wanted: NftTable): Promise<void> {
     const nowMs = this.#clock.monoMs();
+    if (this.#isDamaged) this.#written = undefined;
+    this.#isDamaged = false;
     if (nowMs >= this.#lookAtMs) await this.#look(nowMs);
     if (nowMs >= this.#rewriteAtMs) this.#written = undefined;
     const present = this.#written;
@@ -43,7 +63,7 @@ export class PacketFilter {
       present === undefined ? replaceTable(this.#table, wanted) : changeTable(this.#table, present, wanted);
     if (commands === "") return;
     this.#written = undefined;
-    await run(this.#programs, "nft", ["-f", "-"], commands);
+    await run(this.#programs, "nft", ["-f", "-"], ownTransaction(commands));
     if (present === undefined) {
       this.#rewriteAtMs = nowMs + rewriteMs;
       this.#counted = noPackets;

@@ -4,9 +4,10 @@
 import { type IpFamily, isStrictlyWithin, resources, type Node } from "@keelson/api";
 import { AppError, createPrng, toHex } from "@keelson/base";
 import { podTable } from "@keelson/netrules";
-import type { Clock, Disk, Entropy, OwnedScope, Programs, Telemetry } from "@keelson/ports";
+import type { Clock, Disk, Entropy, OwnedScope, Programs, Scope, Telemetry } from "@keelson/ports";
 import { createInformers, type ApiClient, type Informer, type Informers } from "@keelson/control";
 import type { Service } from "@keelson/process";
+import { monitorNftables } from "@keelson/process/internal";
 import { cniConfig } from "./cni-config.ts";
 import { CniFile } from "./cni-file.ts";
 import type { PodNetworkConfig } from "./config.ts";
@@ -14,7 +15,7 @@ import { HostPorts } from "./host-ports.ts";
 import { hostPortsResyncMs, resyncMs, sandboxPollMs } from "./limits.ts";
 import { PodFlows } from "./machine/flows.ts";
 import { forwardIpv4, forwardIpv6 } from "./machine/forwarding.ts";
-import { overlayBytes, removeOverlay, setOverlay } from "./machine/overlay.ts";
+import { overlayBytes, overlayNetwork, removeOverlay, setOverlay } from "./machine/overlay.ts";
 import { encryptedRoutes, presentRoutes, setRoutes, wantedRoutes, withoutClearText } from "./machine/routes.ts";
 import { type Sandbox, Sandboxes } from "./machine/sandboxes.ts";
 import { removeTornFiles } from "./machine/torn-files.ts";
@@ -138,6 +139,7 @@ class PodNetwork implements Service {
     this.#informers.start(scope);
     scope.run("repair CNI state", () => this.#repairCniState());
     scope.run("host ports", () => this.#hostPorts.run(scope));
+    scope.run("nftables monitor", (own) => this.#followKernel(own));
     scope.run("pod network", async () => {
       // Keep the previous routes and rules until the informers have synced; a partial view would break traffic.
       await this.#informers.synced();
@@ -154,6 +156,27 @@ class PodNetwork implements Service {
 
   notReady(): readonly string[] {
     return [...this.#reconcilers(), this.#hostPorts].flatMap(({ problem }) => problem ?? []);
+  }
+
+  /** Until a flushed table is back, no policy is enforced, so this does not wait for the periodic check. */
+  #followKernel(scope: Scope): Promise<void> {
+    const { programs, telemetry } = this.#world;
+    const { logger } = telemetry;
+    const filters = Object.values(this.#filters);
+    const onChange = (table: string): void => {
+      const filter = filters.find((one) => one.table === table);
+      if (filter === undefined) return;
+      logger.log("warn", "another program changed the pod packet filter; rewriting it", { table });
+      filter.invalidate();
+      this.#rules.wake();
+      // A flush also removes their rules.
+      this.#hostPorts.wake();
+    };
+    const onListening = (): void => {
+      for (const filter of filters) filter.checkSoon();
+      this.#rules.wake();
+    };
+    return monitorNftables({ programs, logger, onChange, onListening }, scope);
   }
 
   /** Polls only while a NetworkPolicy exists, because no other rule depends on the sandboxes. */
@@ -290,9 +313,16 @@ class PodNetwork implements Service {
       throw new AppError("cluster.unknown", "the pods that NetworkPolicies select have not been synced yet");
     const { clusterCidrs, encryption } = this.#config;
     const encryptedLink = encryption === undefined ? undefined : wireGuardLink;
+    const overlay = family === 4 ? { ...overlayNetwork, endpoints: this.#tunnelAddresses() } : undefined;
     await this.#filters[family].write(
-      podTable({ nodeName: this.#nodeName, podCidr, clusterCidrs, encryptedLink, ...known }),
+      podTable({ nodeName: this.#nodeName, podCidr, clusterCidrs, encryptedLink, overlay, ...known }),
     );
+  }
+
+  /** Of all nodes, this one included. */
+  #tunnelAddresses(): readonly string[] {
+    const addresses = [this.#config.nodeIp, ...this.#nodes.list().map((node) => nodeAddress(node))];
+    return addresses.filter((address) => address !== undefined);
   }
 
   /** Of the encapsulation between this node and any other. */

@@ -245,6 +245,7 @@ export { acceptsOpenApiV2Protobuf, encodeOpenApiV2, openApiV2ProtobufType } from
 export type { BootstrapToken } from "./tokens/bootstrap-token.ts";
 export { bootstrapTokenOf, bootstrapTokens, hasExpired, splitBootstrapToken } from "./tokens/bootstrap-token.ts";
 export { podNetworkReadyReason } from "./pod-network.ts";
+export { otherAddressesAnnotation, sourceAddressesOf } from "./node-addresses.ts";
 export { wireGuardKeyAnnotation } from "./wireguard.ts";
 export { nodeNetworkSigner, nodeNetworkUsers } from "./tokens/node-network-users.ts";
 

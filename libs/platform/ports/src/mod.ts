@@ -65,7 +65,14 @@ export type {
   TablesSnapshot,
 } from "./ordered-storage.ts";
 export type { CertificateFacts, NewPodKey, OwnCertificates, OwnNames } from "./own-certificates.ts";
-export type { ProgramOptions, ProgramResult, Programs, Terminal, TerminalOptions } from "./programs.ts";
+export type {
+  FollowedProgram,
+  ProgramOptions,
+  ProgramResult,
+  Programs,
+  Terminal,
+  TerminalOptions,
+} from "./programs.ts";
 export type {
   PlainHttpAnswer,
   RpcCallContext,

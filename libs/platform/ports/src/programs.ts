@@ -1,4 +1,4 @@
-// Runs system programs such as nft, ip and mount. Each call runs one program to completion.
+// Runs system programs such as nft, ip and mount.
 
 export type ProgramResult = {
   /** The exit code, or 128 + the signal number if a signal killed it, as in a shell. */
@@ -22,7 +22,18 @@ export interface Programs {
    * `program.missing` when there is no such program.
    */
   run(command: string, args: readonly string[], options?: ProgramOptions): Promise<ProgramResult>;
+  /**
+   * Starts a program that runs until it is stopped, such as `nft monitor`, and passes on each line of its standard output.
+   * It ends with this process, even if that is killed. Simulated machines do not have this method.
+   */
+  follow?(command: string, args: readonly string[], onLine: (line: string) => void): FollowedProgram;
 }
+
+export type FollowedProgram = {
+  /** Resolves when the program has ended, or could not start. */
+  readonly ended: Promise<void>;
+  readonly stop: () => void;
+};
 
 export type TerminalOptions = {
   /** Variables beside those of the command line. */

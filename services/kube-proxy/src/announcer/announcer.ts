@@ -45,6 +45,7 @@ export class Announcer {
   #links: { readonly subnets: readonly Subnet[]; readonly readMs: number } | undefined;
   #renewedMs = 0;
   #guardedMs = 0;
+  #isGuardDamaged = false;
   #wake: () => void = () => undefined;
 
   constructor(world: AnnouncerWorld) {
@@ -56,6 +57,11 @@ export class Announcer {
 
   get report(): Report {
     return { holds: [...this.#held.keys()], standsBy: this.#standsBy, seesHeld: this.#peers.seenHeld };
+  }
+
+  /** Another program has changed the guard's table, or may have. The next round writes it again. */
+  restoreGuard(): void {
+    this.#isGuardDamaged = true;
   }
 
   /** The informers must be synced. When the scope stops, the addresses stay until their lifetime ends. */
@@ -115,7 +121,9 @@ export class Announcer {
     const taken = [...wanted.values()].filter((held) => this.#held.get(held.address) !== held);
     await this.#ips.remove(released);
     for (const { address } of released) this.#held.delete(address);
-    const isStale = wanted.size > 0 && clock.monoMs() - this.#guardedMs >= limits.guardEveryMs;
+    const isDue = this.#isGuardDamaged || clock.monoMs() - this.#guardedMs >= limits.guardEveryMs;
+    const isStale = wanted.size > 0 && isDue;
+    this.#isGuardDamaged = false;
     if (guardsInput && (taken.length + released.length > 0 || isStale)) {
       await guardInput(programs, [...wanted.keys()]);
       this.#guardedMs = clock.monoMs();

@@ -5,8 +5,9 @@
 import { ipFamily } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Programs } from "@keelson/ports";
+import { ownTransaction } from "@keelson/process/internal";
 
-const table = "inet keelson-load-balancers";
+export const guardTable = "inet keelson-load-balancers";
 
 /** Guards exactly these valid addresses; with none, the table is removed. Throws AppError `machine.command` or `program.*`. */
 export async function guardInput(programs: Programs, addresses: readonly string[]): Promise<void> {
@@ -18,7 +19,7 @@ export async function guardInput(programs: Programs, addresses: readonly string[
     return own.length === 0 ? [] : verdicts.map((verdict) => `    ${match} meta l4proto ${verdict}\n`);
   });
   const chain = `  chain input {\n    type filter hook input priority -5;\n    ct direction reply accept\n${rules.join("")}  }\n`;
-  const input = `table ${table}\ndelete table ${table}\n${rules.length === 0 ? "" : `table ${table} {\n${chain}}\n`}`;
-  const { code, stderr } = await programs.run("nft", ["-f", "-"], { input });
+  const input = `table ${guardTable}\ndelete table ${guardTable}\n${rules.length === 0 ? "" : `table ${guardTable} {\n${chain}}\n`}`;
+  const { code, stderr } = await programs.run("nft", ["-f", "-"], { input: ownTransaction(input) });
   if (code !== 0) throw new AppError("machine.command", `nft: ${stderr.trim()}`);
 }

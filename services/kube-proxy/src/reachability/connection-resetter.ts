@@ -95,6 +95,11 @@ export class ConnectionResetter {
     });
   }
 
+  /** Another program has changed the table, or may have. The next round writes it again, if it is needed. */
+  restoreTable(): void {
+    if (this.#current.size + this.#returned.size > 0) this.#isTableStale = true;
+  }
+
   #begin(node: string): Loss | undefined {
     const places = this.#world.placesOf(node);
     if (places === undefined) return undefined;

@@ -168,6 +168,11 @@ export class NodeMonitor {
     return this.#addresses.get(name);
   }
 
+  /** See `ConnectionResetter.restoreTable`. */
+  restoreResetTable(): void {
+    this.#resetter?.restoreTable();
+  }
+
   #placesOf(name: string): NodePlaces | undefined {
     const peer = this.#peerOf(name);
     return peer && nodePlacesOf(peer, this.#world.verdicts.reportedAddressesOf(name));

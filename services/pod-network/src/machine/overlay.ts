@@ -8,7 +8,8 @@ import { run } from "./run.ts";
 export const overlayLink = "keelson-vxlan";
 /** The encapsulation overhead per packet. */
 export const overlayBytes = 50;
-const port = "8472";
+/** The UDP port, and the VXLAN network identifier. */
+export const overlayNetwork = { port: 8472, id: 1 } as const;
 
 /** One node's VXLAN tunnel endpoint. */
 export type TunnelEndpoint = {
@@ -41,7 +42,7 @@ export async function setOverlay(
     ...(isRight
       ? []
       : [
-          `link add ${overlayLink} address ${hardwareAddress} type vxlan id 1 local ${own.address} dstport ${port} nolearning`,
+          `link add ${overlayLink} address ${hardwareAddress} type vxlan id ${overlayNetwork.id} local ${own.address} dstport ${overlayNetwork.port} nolearning`,
         ]),
     `link set ${overlayLink} mtu ${own.mtu - overlayBytes} up`,
     // The source address of the node's own traffic to remote pods, so that replies also use the overlay.

@@ -7,6 +7,7 @@
 //
 // While any policy covers a direction, an address of this node's pod CIDR is closed in that direction until its pod is
 // known. A new pod therefore cannot send or receive before its policies are in place.
+import { addressesOf } from "../services/addresses.ts";
 import { type Dialect, dialects } from "../services/nft/dialect.ts";
 import type { NftChain, NftTable } from "./nft-table.ts";
 import type { PolicyPod } from "./policy-pod.ts";
@@ -26,7 +27,11 @@ export type PodNetworkView = {
   readonly unselected?: readonly string[];
   /** The only link through which packets may go to, or come from, the pods of other nodes. */
   readonly encryptedLink?: string | undefined;
+  /** The VXLAN network, which only its endpoints may send to. They are the nodes' addresses of the table's family. */
+  readonly overlay?: Overlay | undefined;
 };
+
+type Overlay = { readonly port: number; readonly id: number; readonly endpoints: readonly string[] };
 
 const multicast = ["224.0.0.0/4", "ff00::/8"];
 
@@ -49,6 +54,7 @@ export function podTable(view: PodNetworkView): NftTable {
     rules: [`iifname "veth*" fib saddr . iif oif missing counter drop`],
   });
   if (view.encryptedLink !== undefined) addClearTextChains(table, view, view.encryptedLink);
+  if (view.overlay !== undefined) addOverlayChains(table, view.overlay);
   if (policies.length === 0) return table;
   const local = pods.filter((pod) => pod.nodeName === nodeName);
   const active = policies
@@ -78,6 +84,24 @@ export function podTable(view: PodNetworkView): NftTable {
     table.chains.set(direction, directionChain(direction, { ip, podCidr, policies: names }));
   }
   return table;
+}
+
+/** A VXLAN packet carries any source address that its sender likes, and policies would believe it. */
+function addOverlayChains(table: TableDraft, { port, id, endpoints }: Overlay): void {
+  const { family, ip, address } = table.dialect;
+  table.set("nodes", `type ${address};`);
+  for (const endpoint of addressesOf(endpoints, family)) table.add("nodes", endpoint);
+  // The identifier follows 64 bits of UDP header and 32 of VXLAN flags. Other networks on the same port are not ours to filter.
+  const overlay = `udp dport ${port} @th,96,24 ${id}`;
+  table.chains.set("overlay-in", {
+    hook: "type filter hook input priority filter; policy accept;",
+    rules: [`${overlay} ${ip} saddr != @nodes counter drop`, `${overlay} ${ip} daddr != @nodes counter drop`],
+  });
+  // What a pod sends, or a Service forwards, is masqueraded, and would arrive with this node's address.
+  table.chains.set("overlay-through", {
+    hook: "type filter hook forward priority filter; policy accept;",
+    rules: ['iifname "veth*"', "ct status dnat"].map((way) => `${overlay} ${ip} daddr @nodes ${way} counter drop`),
+  });
 }
 
 /** Routes are not enough: they vanish with their link, and the default route would then take the packets. */

@@ -15,7 +15,8 @@ export type Resets = {
   readonly returned: readonly LostConnection[];
 };
 
-const table = "inet keelson-resets";
+export const resetTableName = "inet keelson-resets";
+const table = resetTableName;
 /** An address is spared for this long after its last segment: the probes are wrong about it. */
 const heardTimeout = "5s";
 /** A client behind a firewall that drops the challenge is reset if it sends within this time. */

@@ -2,9 +2,10 @@
 import { spawn, type SpawnOptions, spawnSync } from "node:child_process";
 import type { Socket } from "node:net";
 import { constants } from "node:os";
+import { createInterface } from "node:readline";
 import { isatty } from "node:tty";
 import { AppError, messageOf } from "@keelson/base";
-import type { Programs, Terminal, TerminalOptions } from "@keelson/ports";
+import type { FollowedProgram, Programs, Terminal, TerminalOptions } from "@keelson/ports";
 import { commandLineOf } from "./command-line.ts";
 
 const timeoutDefaultMs = 30_000;
@@ -13,8 +14,9 @@ const loginTimeoutMs = 15 * 60_000;
 /** What is kept of each output stream; the rest is read and dropped. */
 const outputCharactersMax = 64 * 1024 * 1024;
 
-export function createNodePrograms(): Programs {
+export function createNodePrograms(): Required<Programs> {
   return {
+    follow,
     run: (command, args, { input = "", env, timeoutMs = timeoutDefaultMs } = {}) =>
       new Promise((resolve, reject) => {
         const child = spawn(command, args, { stdio: ["pipe", "pipe", "pipe"], env: { ...process.env, ...env } });
@@ -44,6 +46,22 @@ export function createNodePrograms(): Programs {
         child.stdin.end(input);
       }),
   };
+}
+
+/**
+ * Runs its arguments, and ends their process group when standard input closes. The kernel closes that pipe however this
+ * process ends, so no orphan is left to hold a network namespace.
+ */
+const untilInputCloses = 'exec 3<&0; (read _ <&3; kill 0) >/dev/null & exec "$@"';
+
+function follow(command: string, args: readonly string[], onLine: (line: string) => void): FollowedProgram {
+  const child = spawn("sh", ["-c", untilInputCloses, "sh", command, ...args], {
+    stdio: ["pipe", "pipe", "ignore"],
+    detached: true,
+  });
+  createInterface({ input: child.stdout }).on("line", onLine);
+  const ended = new Promise<void>((resolve) => child.once("error", () => resolve()).once("close", () => resolve()));
+  return { ended, stop: () => void child.stdin.destroy() };
 }
 
 const shownWarnings = new Set<string>();
