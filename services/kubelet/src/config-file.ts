@@ -1,6 +1,6 @@
 // Converts a KubeletConfiguration file, such as kubeadm writes, into flag values, and back. Ignored fields are reported
 // in a warning.
-import { isJsonObject, type JsonObject, type JsonValue, parseYaml } from "@keelson/api";
+import { childAt, isJsonObject, type JsonObject, type JsonValue, parseYaml } from "@keelson/api";
 
 export type ConfigFileResult = {
   readonly settings: Readonly<Record<string, string>>;
@@ -22,6 +22,8 @@ const flagOf: Readonly<Record<string, string>> = {
   containerRuntimeEndpoint: "container-runtime-endpoint",
   cpuManagerPolicy: "cpu-manager-policy",
   cpuManagerReconcilePeriod: "cpu-manager-reconcile-period",
+  enableDebuggingHandlers: "enable-debugging-handlers",
+  enableServer: "enable-server",
   enableSystemLogHandler: "enable-system-log-handler",
   enableSystemLogQuery: "enable-system-log-query",
   enforceNodeAllocatable: "enforce-node-allocatable",
@@ -55,6 +57,7 @@ const flagOf: Readonly<Record<string, string>> = {
   reservedSystemCPUs: "reserved-cpus",
   resolvConf: "resolv-conf",
   rotateCertificates: "rotate-certificates",
+  seccompDefault: "seccomp-default",
   serverTLSBootstrap: "rotate-server-certificates",
   shutdownGracePeriod: "shutdown-grace-period",
   shutdownGracePeriodCriticalPods: "shutdown-grace-period-critical-pods",
@@ -62,6 +65,8 @@ const flagOf: Readonly<Record<string, string>> = {
   staticPodPath: "pod-manifest-path",
   systemReservedCgroup: "system-reserved-cgroup",
   tlsCertFile: "tls-cert-file",
+  tlsCipherSuites: "tls-cipher-suites",
+  tlsMinVersion: "tls-min-version",
   tlsPrivateKeyFile: "tls-private-key-file",
 };
 
@@ -78,9 +83,13 @@ const mayBeZero = [
 /** Structured fields of which only some parts map to flags. */
 const partOf: Readonly<Record<string, (value: JsonValue) => Readonly<Record<string, string>>>> = {
   authentication: (value) => {
-    const x509 = isJsonObject(value) ? value["x509"] : undefined;
-    const file = isJsonObject(x509) ? x509["clientCAFile"] : undefined;
-    return typeof file === "string" && file !== "" ? { "client-ca-file": file } : {};
+    const fields = isJsonObject(value) ? value : {};
+    const file = textOf(childAt(fields, "x509")?.["clientCAFile"]);
+    const webhook = textOf(childAt(fields, "webhook")?.["enabled"]);
+    return {
+      ...(file !== "" && { "client-ca-file": file }),
+      ...(webhook !== "" && { "authentication-token-webhook": webhook }),
+    };
   },
   evictionHard: (value) => {
     const limits = isJsonObject(value) ? Object.entries(value) : [];

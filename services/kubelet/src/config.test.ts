@@ -143,7 +143,7 @@ it("the fields of recent releases reach the configuration and /configz, where ev
     description: { configz: { kubeletconfig: fields } },
     config: {
       eventRate: { perSecond: 0, burst: 100 },
-      systemLogs: "queries",
+      api: { systemLogs: "queries" },
       imageVerification: { allowlist: ["registry.example/*"] },
       resources: {
         failCgroupV1: true,

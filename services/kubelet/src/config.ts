@@ -12,7 +12,7 @@ import {
 import { clientFlags, parseClientFlags } from "@keelson/control";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import { type ComponentDescription, flagTexts } from "@keelson/process/internal";
-import { systemLogFlags, type SystemLogs, systemLogsOf } from "./api/flags.ts";
+import { type ApiConfig, apiConfigOf, apiFlags } from "./api/flags.ts";
 import { type ResourceConfig, resourceConfigOf, resourceFlags } from "./cgroups/flags.ts";
 import { type ConfigFileResult, effectiveConfiguration, readKubeletConfiguration } from "./config-file.ts";
 import {
@@ -135,6 +135,11 @@ const spec = {
     default: [],
     help: "unsafe sysctls that pods may set, as names or as prefixes followed by *",
   },
+  "seccomp-default": {
+    kind: "bool",
+    default: false,
+    help: "give the seccomp profile RuntimeDefault to containers that have none",
+  },
   "eviction-hard": {
     kind: "list",
     default: defaultThresholds.split(","),
@@ -169,7 +174,7 @@ const spec = {
   },
   "event-qps": { kind: "int", default: 50, min: 0, help: "Events written per second; 0 for no limit" },
   "event-burst": { kind: "int", default: 100, min: 0, help: "Events that may be written at once, beyond --event-qps" },
-  ...systemLogFlags,
+  ...apiFlags,
   ...upkeepFlags,
   ...logShippingFlags,
   ...credentialProviderFlags,
@@ -256,7 +261,8 @@ export type KubeletConfig = {
   readonly credentialProviders?: CredentialProviderPaths | undefined;
   readonly imageVerification?: ImageVerification;
   readonly eventRate?: { readonly perSecond: number; readonly burst: number };
-  readonly systemLogs?: SystemLogs;
+  readonly api: ApiConfig;
+  readonly hasSeccompDefault: boolean;
   readonly resources?: ResourceConfig;
   /** Empty: no graceful node shutdown. */
   readonly shutdownPeriods?: readonly ShutdownPeriod[];
@@ -322,7 +328,7 @@ export function parseKubeletConfig(
   const logShipping = logShippingOf(values, problems);
   const credentialProviders = credentialProviderPathsOf(values, problems);
   const imageVerification = imageVerificationOf(values, problems);
-  const systemLogs = systemLogsOf(values, problems);
+  const api = apiConfigOf(values, problems);
   const resources = resourceConfigOf(values, problems);
   const shutdownPeriods = shutdownPeriodsOf(values, problems);
   const logSize = parseQuantity(values["container-log-max-size"]);
@@ -374,11 +380,13 @@ export function parseKubeletConfig(
       imageDisk: { high: values["image-gc-high-threshold"] / 100, low: values["image-gc-low-threshold"] / 100 },
       containerLogs: { sizeBytesMax: quantityValue(logSize), filesMax: values["container-log-max-files"] },
       upkeep,
-      logShipping,
+      // The log store would serve what the kubelet is told not to.
+      logShipping: { ...logShipping, toStore: logShipping.toStore && api.isEnabled && api.hasDebuggingHandlers },
       credentialProviders,
       imageVerification,
       eventRate: { perSecond: values["event-qps"], burst: values["event-burst"] },
-      systemLogs,
+      api,
+      hasSeccompDefault: values["seccomp-default"],
       resources,
       shutdownPeriods,
       rootDir: values["root-dir"].replace(/(?<=.)\/+$/, ""),

@@ -22,6 +22,7 @@ import { prepareHost } from "./host/prepare-host.ts";
 import { kubeletHelp, parseKubeletConfig } from "./config.ts";
 import type { Machine } from "@keelson/pods";
 import { createKubeletService, nodeNameOf } from "./service.ts";
+import { interfaceAddresses } from "@keelson/adapters/internal";
 
 await runMain({
   name: "keelson-kubelet",
@@ -64,6 +65,7 @@ await runMain({
         newPodKey,
         sha256: sha256Hex,
         machine,
+        interfaces: interfaceAddresses,
       },
       config,
     );

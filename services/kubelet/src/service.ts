@@ -37,6 +37,8 @@ import { keepNodeLease } from "./node/node-lease.ts";
 import { NodeReporter } from "./node/node-reporter.ts";
 import { Semaphore } from "./pods/semaphore.ts";
 import { PodManager } from "./pods/pod-manager.ts";
+import { otherAddressesOf } from "./node/other-addresses.ts";
+import { withProtocol } from "./serving-tls.ts";
 import { shutdownLimitMs, stopPodsIfHostStops } from "./shutdown/node-shutdown.ts";
 import { followStaticPods } from "./static/static-pods.ts";
 import { readTerminationMessage } from "./volumes/termination-message.ts";
@@ -301,6 +303,7 @@ class Kubelet implements KubeletService {
         cgroups: { driver: cgroupDriver, root: this.#config.cgroupRoot },
         dns: { servers: this.#config.clusterDns, domain: this.#config.clusterDomain },
       },
+      hasSeccompDefault: this.#config.hasSeccompDefault,
       allowedUnsafeSysctls: this.#config.allowedUnsafeSysctls,
       restartDelayMaxMs: this.#config.upkeep?.restartDelayMaxMs,
       memoryCapacityBytes: machine.memoryBytes,
@@ -363,6 +366,7 @@ class Kubelet implements KubeletService {
 
   async #serveApi(nodeMetrics: NodeMetrics): Promise<void> {
     const { clock, disk, httpServer, scope, serving, telemetry } = this.#world;
+    const { api } = this.#config;
     const host = this.#apiHost();
     const options = {
       clock,
@@ -373,9 +377,15 @@ class Kubelet implements KubeletService {
       zPages: this.#world.zPages,
       nodeName: this.#nodeName,
       rootDir: this.#config.rootDir,
+      hasDebuggingHandlers: api.hasDebuggingHandlers,
       // The files of a simulated node's machine are not the node's.
-      systemLogs: this.#parts?.sharesMachine === false ? (this.#config.systemLogs ?? "files") : "nothing",
-      access: new KubeletAccess({ client: this.#client, clock, nodeName: this.#nodeName }),
+      systemLogs: this.#parts?.sharesMachine === false ? api.systemLogs : "nothing",
+      access: new KubeletAccess({
+        client: this.#client,
+        clock,
+        nodeName: this.#nodeName,
+        acceptsTokens: api.acceptsTokens,
+      }),
       logRoot: this.#config.podLogsDir,
       pods: () => this.#manager?.pods() ?? [],
       components: this.#components,
@@ -387,11 +397,11 @@ class Kubelet implements KubeletService {
       runtime: this.#runtime,
       http: this.#world.httpClient,
     };
-    if (serving !== undefined)
+    if (serving !== undefined && api.isEnabled)
       this.#api = await serveKubeletApi(options, {
         httpServer,
         address: joinHostPort(host, this.#config.port),
-        tls: serving,
+        tls: withProtocol(serving, api.protocol),
       });
     const { healthAddress, readOnlyPort } = this.#config;
     const plain = { httpServer, logger: telemetry.logger };
@@ -412,6 +422,7 @@ class Kubelet implements KubeletService {
     return await describeNode(this.#config, {
       name: this.#nodeName,
       addresses: this.#hostIps,
+      otherAddresses: otherAddressesOf(this.#world.interfaces?.() ?? [], this.#hostIps),
       machine: this.#world.machine,
       health: this.#isShuttingDown ? { ...this.#health, problem: "node is shutting down" } : this.#health,
       parts: this.#parts,

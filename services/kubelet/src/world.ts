@@ -19,6 +19,7 @@ import type {
 import type { ClientConfig } from "@keelson/control";
 import type { Machine } from "@keelson/pods";
 import type { ZPages } from "@keelson/process/internal";
+import type { InterfaceAddresses } from "./node/other-addresses.ts";
 
 export type KubeletWorld = {
   readonly clock: Clock;
@@ -44,6 +45,8 @@ export type KubeletWorld = {
   /** Names CSI volumes. Simulated nodes need none. */
   readonly sha256?: Sha256Hex;
   readonly machine: Machine;
+  /** Read again for each status. Simulated nodes have none. */
+  readonly interfaces?: () => InterfaceAddresses;
   /** /statusz, /flagz and /configz. */
   readonly zPages?: ZPages | undefined;
 };

@@ -12,6 +12,8 @@ export type AccessWorld = {
   readonly client: Pick<ApiClient, "create">;
   readonly clock: Clock;
   readonly nodeName: string;
+  /** Default: true. */
+  readonly acceptsTokens?: boolean;
 };
 
 export type Access =
@@ -70,6 +72,7 @@ export class KubeletAccess {
         username: clientCertificate.commonName,
         groups: [...clientCertificate.organizations, "system:authenticated"],
       };
+    if (this.#world.acceptsTokens === false) return undefined;
     const token = /^Bearer +(\S+)$/i.exec(headers["authorization"] ?? "")?.[1];
     return token === undefined ? undefined : await this.#users.get(token, () => this.#ownerOf(token));
   }

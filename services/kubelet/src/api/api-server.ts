@@ -51,6 +51,7 @@ export type KubeletApiOptions = {
   readonly files: FileTree;
   readonly nodeName: string;
   readonly rootDir: string;
+  readonly hasDebuggingHandlers: boolean;
   readonly systemLogs: SystemLogs;
   readonly zPages?: ZPages | undefined;
   readonly logRoot: string;
@@ -77,6 +78,17 @@ export type ApiPort = {
 
 /** What /statusz lists beside its own pages. */
 const otherPaths = ["/healthz", "/logs", "/metrics", "/pods", "/stats/summary"];
+
+/** Without debugging handlers, upstream answers 405 for paths that begin with one of these. */
+const disabledPaths: ReadonlySet<string> = new Set([
+  "attach",
+  "containerLogs",
+  "exec",
+  "logs",
+  "portForward",
+  "run",
+  "runningpods",
+]);
 
 /** Serves until the listener is closed. */
 export function serveKubeletApi(
@@ -124,6 +136,12 @@ async function route(options: KubeletApiOptions, request: HttpRequest, response:
   const access = await options.access.authorize(request);
   if (access.kind === "unknown") return fail(response, 401, "Unauthorized", "Unauthorized");
   if (access.kind === "forbidden") return fail(response, 403, "Forbidden", access.message);
+  if (!options.hasDebuggingHandlers) {
+    const isDisabled = disabledPaths.has(first) || (first === "debug" && rest[0] === "pprof");
+    if (isDisabled) return fail(response, 405, "MethodNotAllowed", "Debug endpoints are disabled.");
+    // What is left is what the read-only port serves, so a handler that is added below is off too.
+    return await createReadOnlyHandler(options)(request, response);
+  }
   if (isStreamKind(first)) return await streams(options, [first, ...rest], request, response);
   if (first === "checkpoint" && rest.length === 3 && request.method === "POST") {
     const [namespace = "", name = "", container = ""] = rest;

@@ -40,6 +40,7 @@ beforeAll(async () => {
     disk: createMemoryDisk(),
     telemetry: { ...silentTelemetry, logger: { ...silentTelemetry.logger, log } },
     logRoot: "/logs",
+    hasDebuggingHandlers: true,
     components: { find: () => undefined },
     nodeMetrics: { expose: () => Promise.resolve(undefined), recent: () => ({ node: [], containers: [] }) },
     pods: () => [{ metadata: { namespace: "d", name: "p", uid: "u" }, spec: { containers: [{ name: "c" }] } }],

@@ -5,7 +5,7 @@ import type { KubeletConfig } from "../config.ts";
 import { nodeImagesMax } from "../limits.ts";
 import type { NodeParts } from "./node-parts.ts";
 
-type NodeState = Pick<NodeDescription, "name" | "addresses" | "machine" | "health"> & {
+type NodeState = Pick<NodeDescription, "name" | "addresses" | "otherAddresses" | "machine" | "health"> & {
   readonly parts: NodeParts | undefined;
   /** `host:port` of the kubelet API, if it is served. */
   readonly apiAddress: string | undefined;

@@ -1,6 +1,6 @@
 // Maintains the Node object: registers it, recreates it if it is deleted, and reports its status on change and every
 // few minutes.
-import { resources, type Node } from "@keelson/api";
+import { otherAddressesAnnotation, resources, type Node } from "@keelson/api";
 import { AppError, backoffMs, messageOf, type Prng, withJitter } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
@@ -113,9 +113,13 @@ export class NodeReporter {
       Object.entries(all).every(([name, value]) => present[name] === value);
     const { labels, annotations } = node.metadata ?? {};
     const lacksCidr = description.podCidr !== undefined && (node.spec?.podCIDR ?? "") === "";
-    if (holds(labels, wanted.labels) && holds(annotations, wanted.annotations) && !lacksCidr) return node;
+    const hasLostAddresses =
+      otherAddressesAnnotation in { ...annotations } && !(otherAddressesAnnotation in wanted.annotations);
+    const isCurrent = holds(labels, wanted.labels) && holds(annotations, wanted.annotations);
+    if (isCurrent && !lacksCidr && !hasLostAddresses) return node;
+    const removed = hasLostAddresses ? { [otherAddressesAnnotation]: null } : {};
     const patch = {
-      metadata: wanted,
+      metadata: { ...wanted, annotations: { ...wanted.annotations, ...removed } },
       ...(lacksCidr ? { spec: podCidrFields(description.podCidr) } : {}),
     };
     const patched = await this.#options.client.patch<Node>(resources.nodes, description.name, patch, {

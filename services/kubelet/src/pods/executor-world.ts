@@ -57,6 +57,8 @@ export type ExecutorWorld = {
   readonly imageNameProblem: (image: string) => string | undefined;
   readonly features: () => Promise<NodeFeatures>;
   readonly allowedUnsafeSysctls: readonly string[];
+  /** Containers without a seccomp profile get RuntimeDefault. */
+  readonly hasSeccompDefault?: boolean;
   /** ConfigMaps and Secrets of the node's pods. */
   readonly objects: UsedObjects;
   /** All Services, once they are known. */

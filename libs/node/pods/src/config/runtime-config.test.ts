@@ -32,3 +32,15 @@ test.each([`sha256:${"ab".repeat(32)}`, "ab".repeat(32)])("a container is create
   const { image } = containerConfig({ ...input, pod: of("Job"), container: main });
   expect(image).toMatchObject({ image: imageRef, userSpecifiedImage: "i" });
 });
+
+test.each([
+  [false, undefined, criv1.ProfileType.Unconfined],
+  [true, undefined, criv1.ProfileType.RuntimeDefault],
+  [true, { type: "Unconfined" }, criv1.ProfileType.Unconfined],
+])("with seccompDefault %s and the profile %j", (hasSeccompDefault, seccompProfile, expected) => {
+  const input = { attempt: 0, imageRef: "i", variables: new Map<string, string>(), mounts: [], memoryCapacityBytes: 1 };
+  const container = { ...main, securityContext: { seccompProfile } };
+  const config = containerConfig({ ...input, pod: of("Job"), container, hasSeccompDefault });
+  const { linux } = criv1.ContainerConfig.decode(criv1.ContainerConfig.encode(config));
+  expect(linux?.securityContext?.seccomp?.profileType).toBe(expected);
+});

@@ -130,6 +130,8 @@ export type ContainerConfigInput = {
   readonly devices?: readonly Init<criv1.Device>[] | undefined;
   readonly memoryCapacityBytes: number;
   readonly cgroupOptions?: ContainerCgroupOptions | undefined;
+  /** A container without a seccomp profile gets RuntimeDefault, and does not run unconfined. */
+  readonly hasSeccompDefault?: boolean | undefined;
   /** ID of the container whose PID namespace this one joins. */
   readonly targetId?: string | undefined;
   /** The image's UID, used if the pod sets no runAsUser. Runtimes reject a group without a user. */
@@ -210,6 +212,7 @@ function securityOf({
   imageUsername = "",
   targetId,
   hostIds,
+  hasSeccompDefault,
 }: ContainerConfigInput): Init<criv1.LinuxContainerSecurityContext> {
   const own = container.securityContext ?? {};
   const shared = pod.spec?.securityContext ?? {};
@@ -239,7 +242,9 @@ function securityOf({
     ...(shared.supplementalGroupsPolicy === "Strict"
       ? { supplementalGroupsPolicy: criv1.SupplementalGroupsPolicy.Strict }
       : {}),
-    seccomp: seccompOf(seccompProfile(pod, container)),
+    seccomp: seccompOf(
+      seccompProfile(pod, container) ?? (hasSeccompDefault === true ? { type: "RuntimeDefault" } : undefined),
+    ),
     ...appArmorOf(appArmorProfile(pod, container)),
     ...seLinuxOf(own.seLinuxOptions ?? shared.seLinuxOptions),
     maskedPaths: seesAll ? [] : [...maskedPaths],

@@ -7,6 +7,7 @@ import {
   type Node,
   type NodeCondition,
   type NodeStatus,
+  otherAddressesAnnotation,
 } from "@keelson/api";
 import { allocatableOf, type Thresholds } from "../pressure/thresholds.ts";
 import type { Reservation } from "../resources/reservations.ts";
@@ -43,6 +44,8 @@ export type RuntimeHealth = {
 export type NodeDescription = {
   readonly name: string;
   readonly addresses: readonly string[];
+  /** Further addresses that the host may send from. */
+  readonly otherAddresses?: readonly string[];
   readonly machine: Machine;
   readonly health: RuntimeHealth;
   readonly podsMax: number;
@@ -104,10 +107,15 @@ export function newNode(description: NodeDescription, nowMs: number): Node {
   };
 }
 
-export function nodeAnnotations({ localVolumes, externalCloud }: NodeDescription): Readonly<Record<string, string>> {
+export function nodeAnnotations({
+  localVolumes,
+  externalCloud,
+  otherAddresses = [],
+}: NodeDescription): Readonly<Record<string, string>> {
   const providedIps = externalCloud?.nodeIps.join(",") ?? "";
   return {
     ...(providedIps === "" ? {} : { [cloudNode.providedIpAnnotation]: providedIps }),
+    ...(otherAddresses.length > 0 && { [otherAddressesAnnotation]: otherAddresses.join(",") }),
     "volumes.kubernetes.io/controller-managed-attach-detach": "true",
     ...(localVolumes === undefined
       ? {}

@@ -80,6 +80,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
     ...inputs,
     memoryCapacityBytes: world.memoryCapacityBytes,
     cgroupOptions: await world.cgroups.containerOptions(),
+    hasSeccompDefault: world.hasSeccompDefault,
     imageUid: user.imageUid,
     imageUsername: user.imageUsername,
     targetId,
