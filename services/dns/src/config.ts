@@ -1,5 +1,5 @@
 // Flags of keelson-dns.
-import { ipFamily } from "@keelson/api";
+import { ipFamily, parseCidr } from "@keelson/api";
 import type { DatagramPeer } from "@keelson/ports";
 import { clientFlags, parseClientFlags } from "@keelson/control";
 import { nodeProxyAddressOf, nodeProxyFlags } from "@keelson/control/avoided-nodes";
@@ -22,6 +22,17 @@ const spec = {
     help: "cluster IP of Service kube-dns (default: allocated by the API server)",
   },
   "cluster-domain": { kind: "string", default: "cluster.local", help: "DNS domain of the cluster" },
+  "cluster-cidr": { kind: "list", default: [], help: "address ranges of the cluster's pods, which are answered" },
+  "allow-from": {
+    kind: "list",
+    default: [],
+    help: "further address ranges that are answered, besides this host and the cluster's nodes and pods",
+  },
+  "pods-kubeconfig": {
+    kind: "string",
+    default: undefined,
+    help: "kubeconfig that may watch pods, for those whose addresses are in no pod CIDR (default: --kubeconfig)",
+  },
   forward: {
     kind: "list",
     default: ["/etc/resolv.conf"],
@@ -38,6 +49,9 @@ export type DnsConfig = {
   readonly advertiseAddress: string | undefined;
   readonly clusterDns: string | undefined;
   readonly clusterDomain: string;
+  /** The clients that are answered besides those that the API shows. */
+  readonly allowedCidrs: readonly string[];
+  readonly podsKubeconfigFile: string | undefined;
   /** The upstream servers. If undefined, queries for names outside the cluster are refused. */
   readonly forward: { readonly file: string } | { readonly servers: readonly DatagramPeer[] } | undefined;
 };
@@ -66,6 +80,9 @@ export function parseDnsConfig(argv: readonly string[], env: Readonly<Record<str
     !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\.[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*$/.test(clusterDomain)
   )
     problems.push(`--cluster-domain must be a domain such as cluster.local, not "${values["cluster-domain"]}"`);
+  for (const name of ["cluster-cidr", "allow-from"] as const)
+    for (const cidr of values[name].filter((one) => parseCidr(one) === undefined))
+      problems.push(`--${name} must be address ranges such as 192.0.2.0/24, not "${cidr}"`);
   const forward = parseForward(values.forward, problems);
   const nodeProxyAddress = nodeProxyAddressOf(values, problems);
   if (problems.length > 0) return { ok: false, problems };
@@ -80,6 +97,8 @@ export function parseDnsConfig(argv: readonly string[], env: Readonly<Record<str
       advertiseAddress: values["advertise-address"],
       clusterDns: values["cluster-dns"],
       clusterDomain,
+      allowedCidrs: [...values["cluster-cidr"], ...values["allow-from"]],
+      podsKubeconfigFile: values["pods-kubeconfig"],
       forward,
     },
   };

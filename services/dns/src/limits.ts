@@ -18,3 +18,12 @@ export const streamClientsMax = 1_000;
 export const idleClientMs = 10_000;
 /** Attempts to find a port that is free for both UDP and TCP, with `--port 0`. */
 export const portTriesMax = 10;
+/** How long a query from an unknown address waits for a Node or pod with that address. Then it gets no answer. */
+export const holdMs = 3_000;
+/** Queries and connections that wait so; further ones get no answer. */
+export const heldClientsMax = 500;
+/** Client addresses whose verdict is cached, and for how long; others are looked up for each query. */
+export const verdictsMax = 50_000;
+export const verdictMs = 10_000;
+/** Ignored clients are logged at most this often. */
+export const refusalLogEveryMs = 60_000;

@@ -1,5 +1,6 @@
 // Entry point of keelson-dns.
 import { createNodeHttpClient } from "@keelson/adapters/http";
+import { interfaceAddresses } from "@keelson/adapters/internal";
 import {
   createNodeConnections,
   createNodeDatagrams,
@@ -8,7 +9,7 @@ import {
   runMain,
 } from "@keelson/adapters/node";
 import { productVersion } from "@keelson/base";
-import { createApiClient, followKubeconfig } from "@keelson/control";
+import { type ApiClient, createApiClient, followKubeconfig } from "@keelson/control";
 import { followAvoidedNodes } from "@keelson/control/avoided-nodes";
 import { dnsHelp, parseDnsConfig } from "./config.ts";
 import { followServers } from "./servers.ts";
@@ -18,25 +19,30 @@ await runMain({
   name: "keelson-dns",
   help: dnsHelp,
   parse: parseDnsConfig,
-  create: (world, config) =>
-    createDnsService(
+  create: (world, config) => {
+    const clientOf = (kubeconfigFile: string): ApiClient =>
+      createApiClient({
+        http: createNodeHttpClient({ http2: true }),
+        clock: world.clock,
+        config: followKubeconfig({ ...world, secrets: createNodeSecrets() }, kubeconfigFile),
+        userAgent: `keelson-dns/${productVersion}`,
+        preferredServer: world.entropy.bytes(1)[0],
+      });
+    return createDnsService(
       {
         ...world,
         datagrams: createNodeDatagrams(),
         connections: createNodeConnections(),
         netProbe: createNodeNetProbe(),
         avoidance: followAvoidedNodes({ ...world, http: createNodeHttpClient() }, config.nodeProxyAddress),
-        client: createApiClient({
-          http: createNodeHttpClient({ http2: true }),
-          clock: world.clock,
-          config: followKubeconfig({ ...world, secrets: createNodeSecrets() }, config.kubeconfigFile),
-          userAgent: `keelson-dns/${productVersion}`,
-          preferredServer: world.entropy.bytes(1)[0],
-        }),
+        client: clientOf(config.kubeconfigFile),
+        podsClient: config.podsKubeconfigFile === undefined ? undefined : clientOf(config.podsKubeconfigFile),
+        ownAddresses: () => interfaceAddresses().flat(),
         // The instance name alone is the same on every machine.
         instance: `${config.advertiseAddress}-${world.instanceName ?? config.port}`,
         servers: followServers(world, config.forward),
       },
       config,
-    ),
+    );
+  },
 });

@@ -4,11 +4,12 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { buffer as readAll } from "node:stream/consumers";
 import { createNodeClock, createNodeConnections, createNodeDatagrams, createNodeEntropy } from "@keelson/adapters";
 import { resources } from "@keelson/api";
+import type { Connections, Datagrams } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { createMemoryApi, type MemoryApi } from "@keelson/control/memory-api";
 import { silentTelemetry } from "@keelson/sim";
 import packet, { type DecodedPacket, type Packet } from "dns-packet";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, describe, expect, test } from "vitest";
 import { parseDnsConfig } from "./config.ts";
 import { createDnsService, type DnsService } from "./service.ts";
 
@@ -22,6 +23,7 @@ afterEach(async () => {
 async function start(
   flags: readonly string[],
   connections = createNodeConnections(),
+  datagrams = createNodeDatagrams(),
 ): Promise<{ readonly api: MemoryApi; readonly service: DnsService }> {
   const parsed = parseDnsConfig(["--kubeconfig=none", "--port=0", ...flags], {});
   if (!parsed.ok) throw new Error(parsed.problems.join());
@@ -47,8 +49,9 @@ async function start(
         },
       }),
       telemetry: silentTelemetry,
-      datagrams: createNodeDatagrams(),
+      datagrams,
       connections,
+      ownAddresses: () => ["10.0.2.15/24"],
       client: api,
       instance: "one",
       servers: () => (forward !== undefined && "servers" in forward ? forward.servers : []),
@@ -185,4 +188,90 @@ test("it is reachable as Service kube-dns while it runs", async () => {
   expect(await slices()).toEqual([[["127.0.0.1"], Number(service.address.split(":")[1])]]);
   await closers.pop()?.();
   expect(await slices()).toEqual([]);
+});
+
+describe("who is answered", () => {
+  const name = "web.default.svc.cluster.local";
+
+  /** A server that sees each client of 127.0.0.N as `sources[N]`. */
+  async function startWithSources(flags: readonly string[]) {
+    const sources = ["", ""];
+    const seen = (address: string): string => sources[Number(address.split(".")[3])] ?? "";
+    const real = (address: string): string => `127.0.0.${sources.indexOf(address)}`;
+    const [tcp, udp] = [createNodeConnections(), createNodeDatagrams()];
+    const connections: Connections = {
+      ...tcp,
+      listen: (address, max, accept) => tcp.listen(address, max, (stream, from) => accept(stream, seen(from))),
+    };
+    const datagrams: Datagrams = {
+      open: async (address, receive, only) => {
+        if (address !== "127.0.0.1:0" || only !== undefined) return udp.open(address, receive, only);
+        const socket = await udp.open(address, (bytes, from) =>
+          receive(bytes, { ...from, address: seen(from.address) }),
+        );
+        return { ...socket, send: (bytes, to) => socket.send(bytes, { ...to, address: real(to.address) }) };
+      },
+    };
+    const { api, service } = await start(flags, connections, datagrams);
+    const port = Number(service.address.split(":")[1]);
+    /** Resolves when the server has answered over TCP or has closed the connection. An answer over UDP may follow. */
+    const askAs = async (source: string, asked = name) => {
+      if (!sources.includes(source)) sources.push(source);
+      const query: Packet = { type: "query", id: 5, questions: [{ name: asked, type: "A" }] };
+      const seenBy = { udp: false, tcp: false };
+      const datagram = createSocket("udp4").on("message", () => (seenBy.udp = true));
+      closers.push(() => new Promise((resolve) => void datagram.close(() => resolve())));
+      await new Promise<void>((resolve) => datagram.bind(0, real(source), resolve));
+      await new Promise((resolve) => datagram.send(packet.encode(query), port, "127.0.0.1", resolve));
+      const stream = connect({ port, host: "127.0.0.1", localAddress: real(source) }).end(packet.streamEncode(query));
+      seenBy.tcp = (await readAll(stream).catch(() => Buffer.of())).length > 0;
+      return seenBy;
+    };
+    const expectAnswers = async (asking: ReturnType<typeof askAs>): Promise<void> => {
+      const seenBy = await asking;
+      await expect.poll(() => seenBy).toEqual({ udp: true, tcp: true });
+    };
+    return { api, askAs, expectAnswers };
+  }
+
+  const node = {
+    metadata: { name: "n", annotations: { "keelson.dev/other-addresses": "192.0.2.5" } },
+    spec: { podCIDRs: ["10.1.0.0/24", "fd00:1::/64"] },
+    status: { addresses: ["192.0.2.7", "2001:db8:0::7"].map((address) => ({ type: "InternalIP", address })) },
+  };
+
+  test("nodes, pods, this host and the ranges of the flags, in both families", async () => {
+    const flags = ["--forward=none", "--cluster-cidr=10.244.0.0/16,fd00:244::/56", "--allow-from=198.51.100.0/24"];
+    const { api, askAs, expectAnswers } = await startWithSources(flags);
+    await api.create(resources.nodes, node);
+    const nodes = ["192.0.2.7", "::ffff:192.0.2.7", "2001:db8::7", "192.0.2.5", "10.0.2.15", "::1"];
+    const pods = ["10.1.0.9", "fd00:1::9", "10.244.7.1", "fd00:244:0:3::1"];
+    for (const source of [...nodes, ...pods, "198.51.100.3"]) await expectAnswers(askAs(source));
+  });
+
+  test("a node that joins, and a pod with an address of its plug-in's own, even if they ask before the API shows them", async () => {
+    const { api, askAs, expectAnswers } = await startWithSources(["--forward=none"]);
+    const early = ["192.0.2.7", "10.1.0.9", "192.168.3.4", "fd00:ca::4"].map((source) => askAs(source));
+    await new Promise((resolve) => setTimeout(resolve, 100));
+    await api.create(resources.nodes, node);
+    const status = { phase: "Pending", podIPs: [{ ip: "192.168.3.4" }, { ip: "fd00:ca::4" }] };
+    await api.create(resources.pods, { metadata: { namespace: "default", name: "p" }, status });
+    for (const asking of early) await expectAnswers(asking);
+  });
+
+  test("no stranger, no node that has left and no pod that has ended, and nothing is forwarded for them", async () => {
+    const upstream = await startOther((query) => query);
+    const { api, askAs, expectAnswers } = await startWithSources([`--forward=127.0.0.1:${upstream.port}`]);
+    await api.create(resources.nodes, node);
+    const status = { phase: "Succeeded", podIPs: [{ ip: "192.168.3.4" }] };
+    await api.create(resources.pods, { metadata: { namespace: "default", name: "p" }, status });
+    await expectAnswers(askAs("192.0.2.7"));
+    await api.delete(resources.nodes, "n");
+    await new Promise((resolve) => setTimeout(resolve, 100));
+    const sources = ["192.0.2.8", "2001:db8::8", "192.0.2.7", "10.1.0.9", "192.168.3.4"];
+    const seen = await Promise.all(sources.flatMap((source) => [askAs(source), askAs(source, "www.example.com")]));
+    await expectAnswers(askAs("::1"));
+    expect(seen).toEqual(seen.map(() => ({ udp: false, tcp: false })));
+    expect(upstream.asked).toEqual([]);
+  }, 30_000);
 });

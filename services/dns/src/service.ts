@@ -12,6 +12,7 @@ import {
   type Transport,
 } from "@keelson/dns";
 import type {
+  ByteStream,
   Clock,
   ConnectionListener,
   Connections,
@@ -26,6 +27,7 @@ import type {
 import { type ApiClient, createInformers, type Informers, publish, type Publisher } from "@keelson/control";
 import type { Avoidance } from "@keelson/control/avoided-nodes";
 import type { Service } from "@keelson/process";
+import { Clients } from "./clients.ts";
 import type { DnsConfig } from "./config.ts";
 import { drainMs, portTriesMax, streamClientsMax } from "./limits.ts";
 import { AnswerCounts } from "./metrics.ts";
@@ -45,6 +47,10 @@ export type DnsWorld = {
   readonly avoidance?: Avoidance;
   /** Closed with the service. */
   readonly client: ApiClient;
+  /** Reads pods, if `client` may not. Closed with the service. */
+  readonly podsClient?: ApiClient | undefined;
+  /** The addresses of this host's interfaces, whose queries are answered. */
+  readonly ownAddresses?: () => readonly string[];
   /** Identifies this instance among its replicas; stable across restarts. */
   readonly instance: string;
   /** The upstream servers; called for each forwarded query. */
@@ -64,6 +70,7 @@ class DnsServer implements DnsService {
   readonly #answerer: Answerer;
   readonly #upstream: Upstream | undefined;
   readonly #counts: AnswerCounts;
+  readonly #clients: Clients;
   readonly informers: Informers;
   #socket: DatagramSocket | undefined;
   #listener: ConnectionListener | undefined;
@@ -80,6 +87,16 @@ class DnsServer implements DnsService {
       serverAddresses: config.clusterDns === undefined ? [] : [config.clusterDns],
     });
     followCluster(this.informers, zone);
+    const { scope, podsClient = client, ownAddresses = () => [] } = world;
+    const { logger } = telemetry;
+    // Apart from the others, so that the server is ready also if it may not read pods.
+    const podInformers = (): Informers => {
+      const informers = createInformers({ client: podsClient, clock, prng: prng.fork("pods"), logger });
+      informers.start(scope);
+      return informers;
+    };
+    const sources = { informers: this.informers, podInformers, ownAddresses };
+    this.#clients = new Clients({ clock, logger, scope, ...sources }, config.allowedCidrs);
     const { avoidance } = world;
     avoidance?.onChange(() => zone.avoid(avoidance.nodes));
     this.#upstream = config.forward === undefined ? undefined : new Upstream(world, world.servers);
@@ -105,15 +122,13 @@ class DnsServer implements DnsService {
    * Listens for UDP and TCP on the same port. False if a free port was requested and the chosen one is taken for TCP.
    */
   async #listens(tries: number): Promise<boolean> {
-    const { connections, datagrams, scope, clock } = this.#world;
+    const { connections, datagrams, scope } = this.#world;
     const { listenAddress, port } = this.#config;
     const host = listenAddress.includes(":") ? `[${listenAddress}]` : listenAddress;
     const socket = await datagrams.open(`${host}:${port}`, (bytes, from) => this.#serve(socket, bytes, from));
-    // A connection may have many queries queued, and a shutdown must not wait for each to be forwarded.
-    const answer: Answer = (query) => (scope.stopped ? undefined : this.#answer(query, "stream"));
     try {
-      this.#listener = await connections.listen(socket.address, streamClientsMax, (stream) =>
-        scope.run("client", () => serveStream(stream, clock, answer)),
+      this.#listener = await connections.listen(socket.address, streamClientsMax, (stream, from) =>
+        scope.run("client", () => this.#serveConnection(stream, from)),
       );
     } catch (error) {
       await socket.close();
@@ -134,6 +149,7 @@ class DnsServer implements DnsService {
     await scope.stop();
     await this.#socket?.close();
     this.#world.client.close();
+    this.#world.podsClient?.close();
   }
 
   notReady(): readonly string[] {
@@ -143,7 +159,23 @@ class DnsServer implements DnsService {
     ];
   }
 
+  async #serveConnection(stream: ByteStream, from: string): Promise<void> {
+    const { clock, scope } = this.#world;
+    if (!this.#clients.allows(from) && !(await this.#clients.allowsSoon(from))) return stream.cut();
+    // A connection may have many queries queued, and a shutdown must not wait for each to be forwarded.
+    const answer: Answer = (query) => (scope.stopped ? undefined : this.#answer(query, "stream"));
+    await serveStream(stream, clock, answer);
+  }
+
+  /** A stranger gets no response, not even REFUSED: its source address may be that of a victim. */
   #serve(socket: DatagramSocket, bytes: Uint8Array, from: DatagramPeer): void {
+    if (this.#clients.allows(from.address)) return this.#respond(socket, bytes, from);
+    this.#world.scope.run("unknown client", async () => {
+      if (await this.#clients.allowsSoon(from.address)) this.#respond(socket, bytes, from);
+    });
+  }
+
+  #respond(socket: DatagramSocket, bytes: Uint8Array, from: DatagramPeer): void {
     const answer = this.#answer(bytes, "datagram");
     if (answer instanceof Uint8Array) socket.send(answer, from);
     else if (answer !== undefined) this.#world.scope.run("forward query", async () => socket.send(await answer, from));

@@ -11,6 +11,10 @@ export type DnsOptions = {
   /** The ClusterIP of its Service. */
   readonly serviceAddress: string;
   readonly domain: string;
+  /** The pods' ranges, with commas. Without them it knows the pod CIDRs of the Nodes. */
+  readonly clusterCidr?: string;
+  /** May watch pods, which another network plug-in may give addresses outside those ranges. */
+  readonly podsKubeconfig?: string;
   /** The metrics address of the proxy on the same machine, if one runs there. */
   readonly nodeProxyAddress?: string | undefined;
   /** Set where something else adds it to the Service. */
@@ -26,6 +30,8 @@ export function dnsSpec(instance: Instance, options: DnsOptions): ProcessSpec {
     "advertise-address": options.isUnpublished === true ? undefined : address,
     "cluster-dns": options.serviceAddress,
     "cluster-domain": options.domain,
+    "cluster-cidr": options.clusterCidr,
+    "pods-kubeconfig": options.podsKubeconfig,
     "node-proxy-address": options.nodeProxyAddress,
   };
   return serviceProcess(instance, {

@@ -8,16 +8,20 @@ import { instanceOf, type MachineInput } from "./home.ts";
 export function dnsServer(input: MachineInput): ProcessSpec {
   const { cluster, role } = input.settings;
   const isWorker = role === "worker";
-  // The proxy's credential reads Services and EndpointSlices, which is all that an unpublished server needs.
+  // The proxy's credential reads Services, EndpointSlices and Nodes, which is all that an unpublished server needs.
   const kubeconfig = input.files.kubeconfig(isWorker ? "kube-proxy" : "dns");
+  // The pod network's credential sees the addresses of pods, but not their environment.
+  const podsKubeconfig = input.files.kubeconfig("pod-network");
   const spec = dnsSpec(instanceOf(input, "dns", machinePorts.dnsHealth), {
     kubeconfig,
     address: nodeIps(input.settings)[0],
     port: machinePorts.dns,
     serviceAddress: dnsAddress(cluster.serviceSubnet),
     domain: cluster.dnsDomain,
+    clusterCidr: cluster.podSubnet,
+    podsKubeconfig,
     isUnpublished: isWorker,
     nodeProxyAddress: nodeProxyAddress(input.settings),
   });
-  return isWorker ? { ...spec, isOnDemand: true, requiredFiles: [kubeconfig] } : spec;
+  return isWorker ? { ...spec, isOnDemand: true, requiredFiles: [kubeconfig, podsKubeconfig] } : spec;
 }
