@@ -45,7 +45,12 @@ export async function startPrometheus(
   outputOf(await cluster.run("ip", ["address", "add", `${address}/32`, "dev", "lo"]));
   const folder = temporaryDirectory("prometheus");
   const configuration = join(folder, "prometheus.yml");
-  const job = { job_name: "keelson", scrape_interval: "15s", static_configs: [{ targets: targetsOf(cluster) }] };
+  const job = {
+    job_name: "keelson",
+    scrape_interval: "15s",
+    basic_auth: { username: "keelson", password_file: join(cluster.dataDir, "data", "monitoring.password") },
+    static_configs: [{ targets: targetsOf(cluster) }],
+  };
   writeFileSync(configuration, JSON.stringify({ scrape_configs: [job] }));
   const [command, ...words] = [
     ...enter,

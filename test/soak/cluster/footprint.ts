@@ -90,6 +90,8 @@ async function metricSeriesOf(pid: number): Promise<readonly string[]> {
   const address = /--(?:health-address=|listen-metrics-urls=http:\/\/)([\d.:]+)/.exec(words)?.[1];
   if (address === undefined) return [];
   const curl = ["curl", "--silent", "--fail", "--noproxy", "*", "--max-time", "60", `http://${address}/metrics`];
+  const passwordFile = /--health-password-file=([^\0]+)/.exec(words)?.[1];
+  if (passwordFile !== undefined) curl.push("--user", `keelson:${readFileSync(passwordFile, "utf8")}`);
   const { code, out } = await runCommand("nsenter", [`--net=/proc/${pid}/ns/net`, "--", ...curl]);
   if (code !== 0) throw new Error(`no metrics at ${address}: curl exited with ${code}`);
   return out.split("\n").filter((line) => /^\w/.test(line));

@@ -23,14 +23,23 @@ export function probe(target: Probe, timeoutMs = answerTimeoutMs): Promise<boole
   }
 }
 
+type HttpTarget = {
+  readonly host?: string | undefined;
+  readonly port: number;
+  readonly path: string;
+  readonly authorization?: string | undefined;
+};
+
 /** GETs `path`; the body of a 200 answer, else undefined. */
 export function httpGet(
-  { host = loopback, port, path }: { readonly host?: string | undefined; readonly port: number; readonly path: string },
+  target: HttpTarget,
   timeoutMs = answerTimeoutMs,
   agent: typeof keptConnections | false = false,
 ): Promise<string | undefined> {
+  const { host = loopback, port, path, authorization } = target;
+  const headers = authorization === undefined ? {} : { authorization };
   return new Promise((resolve) => {
-    const call = request({ host, port, path, timeout: timeoutMs, agent }, (response) => {
+    const call = request({ host, port, path, headers, timeout: timeoutMs, agent }, (response) => {
       let body = "";
       response.setEncoding("utf8");
       response.on("data", (chunk: string) => (body += chunk));
@@ -43,9 +52,7 @@ export function httpGet(
       call.destroy();
     });
     // The server may have closed a kept connection while this process was not running.
-    call.on("error", () =>
-      resolve(call.reusedSocket && !hasTimedOut ? httpGet({ host, port, path }, timeoutMs) : undefined),
-    );
+    call.on("error", () => resolve(call.reusedSocket && !hasTimedOut ? httpGet(target, timeoutMs) : undefined));
     call.end();
   });
 }

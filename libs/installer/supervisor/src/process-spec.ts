@@ -20,7 +20,13 @@ export type ProcessKind =
 
 /** Where no host is given, loopback is meant. */
 export type Probe =
-  | { readonly kind: "http"; readonly host?: string; readonly port: number; readonly path: string }
+  | {
+      readonly kind: "http";
+      readonly host?: string;
+      readonly port: number;
+      readonly path: string;
+      readonly authorization?: string;
+    }
   | { readonly kind: "tcp"; readonly port: number }
   | { readonly kind: "socket"; readonly path: string };
 
@@ -42,6 +48,8 @@ export type ProcessSpec = {
   readonly isOnlyBackend?: boolean;
   /** Prometheus text, where the process has any. */
   readonly metricsPort: number | undefined;
+  /** The Authorization header that its metrics need. */
+  readonly metricsAuthorization?: string;
   /** Address that its ports are on; default: loopback. */
   readonly host?: string;
   /** Post-start commands: run in order after each start, once the probe passes. The process is ready when they have succeeded. */

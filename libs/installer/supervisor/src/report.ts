@@ -64,7 +64,12 @@ export async function reportOf(state: ProcessState, spec: ProcessSpec | undefine
   const metrics =
     !state.alive || state.paused || spec?.metricsPort === undefined
       ? undefined
-      : await httpGet({ host: spec.host, port: spec.metricsPort, path: "/metrics" });
+      : await httpGet({
+          host: spec.host,
+          port: spec.metricsPort,
+          path: "/metrics",
+          authorization: spec.metricsAuthorization,
+        });
   if (metrics === undefined) return { ...state, role: "", revision: undefined };
   const problems = labelValuesOf(metrics, "keelson_eventlog_problem", "message");
   const warnings = problems.map((problem) => `${state.name}: event log: ${problem}`);

@@ -3,7 +3,7 @@
 import { pathNotFound, serviceUnavailable } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { HttpHandler, HttpRequest, Scope, TlsMaterial } from "@keelson/ports";
-import { fetchBytes, fetchResponse, type FetchWorld } from "../egress/fetch-bytes.ts";
+import { fetchBytes, fetchResponse } from "../egress/fetch-bytes.ts";
 import { type FilterParts, filters } from "../filters/filters.ts";
 import type { HandlerParts } from "../filters/handler.ts";
 import { openContext } from "../filters/open-context.ts";
@@ -11,11 +11,11 @@ import { type Answer, answerFailure } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { respond } from "../request/respond.ts";
 import type { ApiserverWorld } from "../world.ts";
-import type { ComponentMetrics } from "./flags.ts";
+import { type ComponentMetrics, type MonitoringConfig, monitoringHeaders } from "./flags.ts";
 
 export type RelayParts = FilterParts &
   Pick<HandlerParts, "auditor"> & {
-    readonly config: Pick<HandlerParts["config"], "requests">;
+    readonly config: Pick<HandlerParts["config"], "requests"> & { readonly monitoring: MonitoringConfig };
     readonly world: ApiserverWorld;
   };
 
@@ -62,7 +62,7 @@ export function relayHandler(parts: RelayParts, component: ComponentMetrics): Ht
         context = filtered.context;
         if (filtered.refusal !== undefined) answer = answerFailure(filtered.refusal);
       }
-      answer ??= await relay(parts.world, component, request);
+      answer ??= await relay(parts, component, request);
       await respond(context, answer, parts.world);
     } finally {
       context.span.end();
@@ -72,11 +72,20 @@ export function relayHandler(parts: RelayParts, component: ComponentMetrics): Ht
   };
 }
 
-async function relay(world: FetchWorld, { name, host, port }: ComponentMetrics, request: HttpRequest): Promise<Answer> {
-  const fetch = { origin: `http://${host}:${port}`, target: request.path, isOnHost: true };
+async function relay(
+  { world, config }: RelayParts,
+  component: ComponentMetrics,
+  request: HttpRequest,
+): Promise<Answer> {
+  const { name, host, port } = component;
   try {
+    const headers = isPublic(component) ? {} : monitoringHeaders(world, config.monitoring);
+    const fetch = { origin: `http://${host}:${port}`, target: request.path, headers, isOnHost: true };
     if (zPagePaths.has(request.path)) {
-      const page = await fetchResponse(world, { ...fetch, headers: { accept: request.headers["accept"] ?? "*/*" } });
+      const page = await fetchResponse(world, {
+        ...fetch,
+        headers: { ...headers, accept: request.headers["accept"] ?? "*/*" },
+      });
       return { kind: "bytes", code: page.status, contentType: page.headers["content-type"] ?? "", bytes: page.body };
     }
     const bytes = await fetchBytes(world, fetch);

@@ -1,5 +1,8 @@
 // The flags for monitoring: the components whose metrics this server publishes, and the metrics database.
+import type { HttpHeaders } from "@keelson/ports";
 import type { FlagSpec, FlagValues } from "@keelson/process";
+import { monitoringAuthorization } from "@keelson/process/internal";
+import type { ApiserverWorld } from "../world.ts";
 
 export const monitoringFlags = {
   "component-metrics": {
@@ -11,6 +14,11 @@ export const monitoringFlags = {
     kind: "string",
     default: undefined,
     help: "base URL of a Prometheus query API with the kubelets' metrics, for usage over time; without it, the last 15 minutes are served",
+  },
+  "monitoring-password-file": {
+    kind: "string",
+    default: undefined,
+    help: "file with the password of the user keelson, for --metrics-database-url and the health endpoints of --component-metrics",
   },
 } as const satisfies FlagSpec;
 
@@ -24,6 +32,7 @@ export type ComponentMetrics = { readonly name: ComponentName; readonly host: st
 export type MonitoringConfig = {
   readonly components: readonly ComponentMetrics[];
   readonly databaseUrl: string | undefined;
+  readonly passwordFile?: string | undefined;
 };
 
 /** Appends what is wrong to `problems`. */
@@ -41,5 +50,14 @@ export function monitoringConfigOf(values: FlagValues<typeof monitoringFlags>, p
   const databaseUrl = values["metrics-database-url"]?.replace(/\/$/, "") || undefined;
   if (databaseUrl !== undefined && !/^https?:\/\/[^/@?]+(\/[^?]*)?$/.test(databaseUrl))
     problems.push("--metrics-database-url must be an http or https URL without credentials or a query");
-  return { components, databaseUrl };
+  return { components, databaseUrl, passwordFile: values["monitoring-password-file"] };
+}
+
+/** The headers of a request to the database or a component. Throws AppError if the password cannot be read. */
+export function monitoringHeaders(
+  { files }: Pick<ApiserverWorld, "files">,
+  { passwordFile }: Pick<MonitoringConfig, "passwordFile">,
+): HttpHeaders {
+  if (passwordFile === undefined || files === undefined) return {};
+  return { authorization: monitoringAuthorization(files.readFile(passwordFile)) };
 }

@@ -1,6 +1,7 @@
 // Usage over time from Prometheus or VictoriaMetrics. The queries are fixed; only validated names enter them.
 import { childAt, type JsonObject, objectsAt, stringAt } from "@keelson/api";
 import { AppError } from "@keelson/base";
+import type { HttpHeaders } from "@keelson/ports";
 import { fetchJson, type FetchWorld } from "../egress/fetch-bytes.ts";
 import { databaseTimeoutMs } from "./limits.ts";
 import { addTo, type UsageQuery, UsageTable } from "./usage-query.ts";
@@ -9,7 +10,11 @@ import { addTo, type UsageQuery, UsageTable } from "./usage-query.ts";
 const scrapeSeconds = 15;
 
 /** Throws AppError if the database does not answer. */
-export async function usageFromDatabase(world: FetchWorld, url: string, query: UsageQuery): Promise<UsageTable> {
+export async function usageFromDatabase(
+  world: FetchWorld,
+  { url, headers }: { readonly url: string; readonly headers: HttpHeaders },
+  query: UsageQuery,
+): Promise<UsageTable> {
   const [, origin = "", base = ""] = /^(\w+:\/\/[^/]+)(.*)$/.exec(url) ?? [];
   const { stepMs, timesMs } = query;
   const [firstMs = 0, lastMs = 0] = [timesMs[0], timesMs.at(-1)];
@@ -18,7 +23,12 @@ export async function usageFromDatabase(world: FetchWorld, url: string, query: U
   const queries = promQueries(query);
   const read = async (field: keyof typeof queries): Promise<void> => {
     const target = `${base}/api/v1/query_range?query=${encodeURIComponent(queries[field])}&${range}`;
-    const answer = (await fetchJson(world, { origin, target, timeoutMs: databaseTimeoutMs })) as JsonObject | null;
+    const answer = (await fetchJson(world, {
+      origin,
+      target,
+      headers,
+      timeoutMs: databaseTimeoutMs,
+    })) as JsonObject | null;
     if (answer?.["status"] !== "success") throw new AppError("metrics.answer", "the query failed");
     for (const row of objectsAt(answer, "data", "result")) {
       const labels = childAt(row, "metric");

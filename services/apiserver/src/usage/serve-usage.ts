@@ -8,16 +8,19 @@ import { currentNamespace, holdsInAllNamespaces } from "../auth/namespace-scope.
 import { cachedNodes } from "../cache/cached-nodes.ts";
 import { metricsGroup } from "../catalog/metrics-kinds.ts";
 import { kubeletOf } from "../egress/kubelet.ts";
+import { type MonitoringConfig, monitoringHeaders } from "../monitoring/flags.ts";
 import { indexIfAny, readableSinceMs } from "../past/deleted-objects.ts";
 import { type PastParts, PastPermissions, readVerbs } from "../past/past-permissions.ts";
 import { attributesOf, type RequestContext } from "../request/request-context.ts";
+import type { ApiserverWorld } from "../world.ts";
 import { usageFromDatabase } from "./from-database.ts";
 import { type Kubelet, type KubeletsParts, usageFromKubelets } from "./from-kubelets.ts";
 import { parseUsageQuery, usageParameters, type UsageQuery } from "./usage-query.ts";
 
 export type UsageParts = KubeletsParts &
   PastParts & {
-    readonly config: { readonly monitoring: { readonly databaseUrl: string | undefined } };
+    readonly config: { readonly monitoring: MonitoringConfig };
+    readonly world: Pick<ApiserverWorld, "files">;
     readonly kinds: () => KindTable;
   };
 
@@ -36,13 +39,11 @@ export async function readUsage(parts: UsageParts, context: RequestContext): Pro
   const { databaseUrl } = parts.config.monitoring;
   let why = "There is no metrics database";
   try {
-    if (databaseUrl !== undefined)
-      return {
-        source: "database",
-        note: "",
-        ...axis,
-        ...(await usageFromDatabase(parts.world, databaseUrl, query)).result(notBeforeMsOf),
-      };
+    if (databaseUrl !== undefined) {
+      const database = { url: databaseUrl, headers: monitoringHeaders(parts.world, parts.config.monitoring) };
+      const table = await usageFromDatabase(parts.world, database, query);
+      return { source: "database", note: "", ...axis, ...table.result(notBeforeMsOf) };
+    }
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     why = `The metrics database did not answer (${error.code})`;

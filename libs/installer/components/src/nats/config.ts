@@ -1,7 +1,8 @@
 // The configuration file of one nats-server, in a form that 2.9.10 and later accept. Pure: the caller writes files
 // and starts processes. Live delivery, JetStream and routes listen on one private address; leaf nodes,
-// websockets and MQTT stay off; monitoring only on loopback, where asked for. Every user belongs to an account,
+// websockets and MQTT stay off; monitoring only on loopback and below a secret path. Every user belongs to an account,
 // so there is no anonymous access.
+import { monitoringLines } from "./monitoring-path.ts";
 import type { NatsUserClass, SubjectPermissions } from "./permissions.ts";
 import { natsUserClasses, permissionsOf } from "./permissions.ts";
 
@@ -59,7 +60,7 @@ export function natsConfig(options: NatsConfigOptions): string {
   return [
     `server_name: ${quoted(serverName)}`,
     `listen: ${quoted(`${host}:${clientPort}`)}`,
-    ...(options.monitorPort === undefined ? [] : [`http: ${quoted(`${monitorHost}:${options.monitorPort}`)}`]),
+    ...(options.monitorPort === undefined ? [] : monitoringLines(`${monitorHost}:${options.monitorPort}`)),
     `max_payload: ${natsPayloadBytesMax}`,
     "max_pending: 67108864",
     // A frozen subscriber slows every publisher until it is cut off.

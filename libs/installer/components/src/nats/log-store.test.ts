@@ -13,6 +13,7 @@ import { connect } from "nats";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { findNatsServer } from "./find-server.ts";
 import { logStoreConfig } from "./log-store.ts";
+import { monitoringEnvironment } from "./monitoring-path.ts";
 
 const binary = findNatsServer() ?? "";
 const address = "127.0.0.1:22080";
@@ -44,7 +45,10 @@ describe.skipIf(binary === "")("the log store (skipped where nats-server is not 
       caFile: file("ca", ca.certificate),
     };
     const config = logStoreConfig({ address, monitorAddress: "127.0.0.1:22081", storeDir: directory, user, tls });
-    server = spawn(binary, ["-c", file("conf", config)], { stdio: "ignore" });
+    server = spawn(binary, ["-c", file("conf", config)], {
+      stdio: "ignore",
+      env: { ...process.env, ...monitoringEnvironment },
+    });
   });
 
   afterAll(async () => {

@@ -4,6 +4,7 @@ import type { ProcessSpec } from "@keelson/supervisor";
 import type { Instance } from "../instance.ts";
 import { environment, type Flags } from "../own-process.ts";
 import { natsPayloadBytesMax, type NatsTlsFiles, tlsBlock } from "./config.ts";
+import { monitoringEnvironment, monitoringLines, monitoringProbe } from "./monitoring-path.ts";
 
 export type LogStoreConfigOptions = {
   /** `host:port`, for clients and for monitoring. */
@@ -30,7 +31,7 @@ export function logStoreConfig({ address, monitorAddress, storeDir, user, tls }:
   return [
     "server_name: log-store",
     `listen: ${JSON.stringify(address)}`,
-    `http: ${JSON.stringify(monitorAddress)}`,
+    ...monitoringLines(monitorAddress),
     `max_payload: ${natsPayloadBytesMax}`,
     "max_connections: 64",
     tlsBlock(tls),
@@ -51,10 +52,10 @@ export function logStoreSpec(
     command: options.binary,
     args: ["-c", options.configFile],
     // One core at most, whatever is written or searched. The heap is mostly buffers, which are cheap to collect often.
-    env: { ...environment(home), GOMAXPROCS: "1", GOGC: "25" },
+    env: { ...environment(home), ...monitoringEnvironment, GOMAXPROCS: "1", GOGC: "25" },
     address: options.address,
     logFile: home.layout.log(name),
-    probe: { kind: "http", ...health, path: "/healthz?js-enabled-only=true" },
+    probe: monitoringProbe(health, "/healthz?js-enabled-only=true"),
     metricsPort: undefined,
   };
 }

@@ -3,6 +3,7 @@ import type { ProcessSpec } from "@keelson/supervisor";
 import type { Instance } from "../instance.ts";
 import { environment } from "../own-process.ts";
 import { natsEnvironment } from "./config.ts";
+import { monitoringEnvironment, monitoringProbe } from "./monitoring-path.ts";
 
 export type NatsOptions = {
   readonly binary: string;
@@ -21,10 +22,10 @@ export function natsSpec({ name, home, health }: Instance, options: NatsOptions)
     stage: 0,
     command: options.binary,
     args: ["-c", options.configFile],
-    env: { ...environment(home), ...natsEnvironment },
+    env: { ...environment(home), ...natsEnvironment, ...monitoringEnvironment },
     address: options.address,
     logFile: home.layout.log(name),
-    probe: { kind: "http", ...health, path },
+    probe: monitoringProbe(health, path),
     metricsPort: undefined,
   };
 }

@@ -1,5 +1,7 @@
 // Serves `/livez`, `/readyz`, `/metrics` and `/metrics/slis` over plain HTTP, for probes and Prometheus, and `/lifeline`, a response
 // that stays open as long as the process lives. Clients on loopback also get /statusz, /flagz and /configz.
+// With a password, those pages and `/metrics` need it, because metrics can name objects.
+import { createHash, timingSafeEqual } from "node:crypto";
 import type { ServerResponse } from "node:http";
 import { AppError, messageOf } from "@keelson/base";
 import type { Telemetry } from "@keelson/ports";
@@ -12,6 +14,7 @@ import { createServer } from "../http/node-http.ts";
 export const lifelinePath = "/lifeline";
 
 const otherPaths = ["/healthz", "/livez", "/metrics", "/readyz"];
+const openPaths: ReadonlySet<string> = new Set(["/readyz", "/metrics/slis", lifelinePath]);
 
 /** The lifeline clients that asked for heartbeats. */
 export class LifelineFollowers {
@@ -29,6 +32,12 @@ export class LifelineFollowers {
   }
 }
 
+export type HealthPages = {
+  readonly zPages?: ZPages | undefined;
+  /** The Authorization header that everything but the health checks and the lifeline needs. */
+  readonly authorization?: string | undefined;
+};
+
 /**
  * Listens on `address` (host:port). `notReady` gives the reasons why /readyz fails; `boot` is the id that /lifeline
  * sends.
@@ -39,7 +48,7 @@ export async function serveHealth(
   notReady: () => readonly string[],
   boot?: string,
   followers?: LifelineFollowers,
-  zPages?: ZPages,
+  { zPages, authorization }: HealthPages = {},
 ): Promise<void> {
   const server = createServer(
     { requestTimeout: 5_000, headersTimeout: 5_000, keepAliveTimeout: keepAliveTimeoutMs },
@@ -50,6 +59,8 @@ export async function serveHealth(
       };
       if (request.method !== "GET") reply(405, "method not allowed\n");
       else if (path === "/livez" || path === "/healthz") reply(200, "ok");
+      else if (!openPaths.has(path ?? "") && !isAuthorized(request.headers.authorization, authorization))
+        response.writeHead(401, { "www-authenticate": 'Basic realm="keelson"' }).end("unauthorized\n");
       else if (path === "/metrics") reply(200, telemetry.metrics.expose());
       else if (path === "/metrics/slis") {
         const isReady = notReady().length === 0;
@@ -83,6 +94,11 @@ export async function serveHealth(
     server.listen(port, host, resolve);
   });
   server.unref();
+}
+
+function isAuthorized(given: string | undefined, expected: string | undefined): boolean {
+  const digest = (text: string): Buffer => createHash("sha256").update(text).digest();
+  return expected === undefined || timingSafeEqual(digest(given ?? ""), digest(expected));
 }
 
 /** Splits `host:port`, `[v6]:port` or `:port`. */

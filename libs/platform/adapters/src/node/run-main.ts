@@ -4,7 +4,13 @@ import { flushCompileCache } from "node:module";
 import { AppError, AssertionFailure, messageOf, productVersion as version, toHex } from "@keelson/base";
 import type { Clock, Disk, Entropy, Lifeline, LogLevel, OwnedScope } from "@keelson/ports";
 import { createScope, flagsHelp, parseFlags, type FlagSpec, type FlagValues, type Service } from "@keelson/process";
-import { type ComponentDescription, createZPages, flagTexts, type ZPages } from "@keelson/process/internal";
+import {
+  type ComponentDescription,
+  createZPages,
+  flagTexts,
+  type ZPages,
+  monitoringAuthorization,
+} from "@keelson/process/internal";
 import { startGcTuning } from "../memory/gc-tuning.ts";
 import { gcTuningVariable, switchGcTuning } from "../memory/v8.ts";
 import { journalPriorities } from "../telemetry/logger.ts";
@@ -67,6 +73,11 @@ const sharedFlags = {
     kind: "string",
     default: undefined,
     help: "host:port that serves /livez, /readyz and /metrics over plain HTTP",
+  },
+  "health-password-file": {
+    kind: "string",
+    default: undefined,
+    help: "file with a password that /metrics and the debugging pages of --health-address then need, for the user keelson",
   },
   "gc-tuning": {
     kind: "string",
@@ -164,8 +175,11 @@ async function live<Config>(
     const service = await options.create(world, config);
     let started = false;
     const notReady = (): readonly string[] => (started ? (service.notReady?.() ?? []) : ["starting"]);
+    const passwordFile = flags["health-password-file"];
+    const authorization = passwordFile === undefined ? undefined : monitoringAuthorization(readTextFile(passwordFile));
+    const pages = { zPages: world.zPages, authorization };
     if (healthAddress !== undefined)
-      await serveHealth(healthAddress, telemetry, notReady, boot, world.followers, world.zPages);
+      await serveHealth(healthAddress, telemetry, notReady, boot, world.followers, pages);
     let stopping: Promise<void> | undefined;
     const stop = (signal: string): void => {
       if (stopping !== undefined) return;
