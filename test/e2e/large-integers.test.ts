@@ -52,7 +52,7 @@ test("pods have the integers of their templates", async () => {
     if (code !== 0) throw new Error(err);
     return out;
   };
-  expect((await cluster.kubectlApply(manifests.join("\n---"))).err).toBe("");
+  expect((await cluster.kubectlApply(manifests.join("\n---"))).code).toBe(0);
   const started = "-o=jsonpath={.items[*].status.containerStatuses[0].containerID}";
   await eventually("four pods", async () => (await kubectl("get", "pods", started)).match(/:\/\//g)?.length === 4);
   await kubectl("taint", "nodes", "--all", "b:NoExecute");

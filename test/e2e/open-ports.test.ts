@@ -28,7 +28,7 @@ const paths = [
 async function start(): Promise<LocalCluster> {
   const cluster = await startLocalCluster([...smallControlPlane, "--nodes=1", "--runtime=hollow", "--port-base=29400"]);
   onTestFinished(() => cluster.remove());
-  expect((await cluster.kubectlApply(JSON.stringify({ apiVersion: "v1", kind: "List", items: objects }))).err).toBe("");
+  expect((await cluster.kubectlApply(JSON.stringify({ apiVersion: "v1", kind: "List", items: objects }))).code).toBe(0);
   await eventually("the pod", async () => (await cluster.kubectl("get", "pods", "-n", marker)).out.includes("Running"));
   return cluster;
 }

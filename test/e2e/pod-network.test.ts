@@ -232,6 +232,7 @@ describe.skipIf(reason !== undefined)(`pod network${reason === undefined ? "" : 
   });
 
   it("finds the machine changed after a restart, and puts it right", async () => {
+    await eventually(() => far.place.tryToAsk(web.address, 80), `web saw ${far.address}`);
     await services.get("n1")?.stop();
     expect(await far.place.ask(web.address, 80)).toBe(`web saw ${far.address}`);
     await n1.place.programs.run("nft", ["flush", "ruleset"]);

@@ -266,6 +266,7 @@ export type KubeletConfig = {
   readonly resources?: ResourceConfig;
   /** Empty: no graceful node shutdown. */
   readonly shutdownPeriods?: readonly ShutdownPeriod[];
+  readonly shutdownFile?: string | undefined;
   readonly manifestFolder: string | undefined;
   readonly hostProcessesFile?: string | undefined;
   readonly showsSharedProcesses?: boolean;
@@ -389,6 +390,7 @@ export function parseKubeletConfig(
       hasSeccompDefault: values["seccomp-default"],
       resources,
       shutdownPeriods,
+      shutdownFile: values["shutdown-file"],
       rootDir: values["root-dir"].replace(/(?<=.)\/+$/, ""),
       cgroupDriver: values["cgroup-driver"] as CgroupDriver,
       cgroupRoot: values["cgroup-root"].replace(/\/+$/, ""),

@@ -174,6 +174,7 @@ class Kubelet implements KubeletService {
       manager,
       onShutdown,
       periods: this.#config.shutdownPeriods ?? [],
+      shutdownFile: this.#config.shutdownFile,
     });
   }
 
