@@ -395,6 +395,7 @@ class Kubelet implements KubeletService {
       machine: this.#world.machine,
       usage: this.#parts?.usage,
       nodeMetrics,
+      shippers: () => this.#shippers,
       runtime: this.#runtime,
       http: this.#world.httpClient,
     };

@@ -34,6 +34,7 @@ import { decodeSegment, parseQuery } from "@keelson/rest";
 import { streamComponentLog } from "../components/component-logs.ts";
 import type { ComponentPods } from "../components/component-pods.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
+import { eraseContainerLogs, type EraseLogsOptions } from "../logs/erase-logs.ts";
 import type { NodeMetrics } from "../metrics/node-metrics.ts";
 import type { KubeletAccess } from "./access.ts";
 import { serveCheckpoint } from "./checkpoint.ts";
@@ -66,6 +67,7 @@ export type KubeletApiOptions = {
   readonly runtime: RuntimeClient;
   readonly http: HttpClient;
   readonly access: KubeletAccess;
+  readonly shippers?: EraseLogsOptions["shippers"];
 };
 
 export type ApiPort = {
@@ -136,6 +138,11 @@ async function route(options: KubeletApiOptions, request: HttpRequest, response:
   const access = await options.access.authorize(request);
   if (access.kind === "unknown") return fail(response, 401, "Unauthorized", "Unauthorized");
   if (access.kind === "forbidden") return fail(response, 403, "Forbidden", access.message);
+  // `keelson forget` must reach every node, and this shows nothing.
+  if (first === "containerLogs" && rest.length === 0 && request.method === "DELETE") {
+    await eraseContainerLogs(options, parseQuery(request.query).get("pod") ?? []);
+    return plain(response, "ok");
+  }
   if (!options.hasDebuggingHandlers) {
     const isDisabled = disabledPaths.has(first) || (first === "debug" && rest[0] === "pprof");
     if (isDisabled) return fail(response, 405, "MethodNotAllowed", "Debug endpoints are disabled.");
