@@ -104,7 +104,7 @@ describe("with VictoriaMetrics or Prometheus", () => {
     const usage = await cluster.kubectl(
       "get",
       "--raw",
-      `/apis/history.keelson.io/v1/usage?resource=pods&namespace=${marker}`,
+      `/apis/history.keelson.io/v1/usage?object=pods&namespace=${marker}`,
     );
     expect(usage.out + usage.err).toContain('"source":"database"');
   });
