@@ -147,14 +147,22 @@ it("a Secret made for a service account has a token of that account", async () =
   expect(Object.keys(data).sort()).toEqual(["ca.crt", "namespace", "token"]);
   expect(metadata["ownerReferences"]).toMatchObject([{ kind: "ServiceAccount", name: "ci" }]);
   const authorization = `Bearer ${Buffer.from(data["token"] ?? "", "base64").toString()}`;
-  const review = await test.send({
-    method: "POST",
-    path: "/apis/authentication.k8s.io/v1/selfsubjectreviews",
-    headers: { authorization },
-    user: null,
-    body: {},
-  });
-  expect(review.json()).toMatchObject({ status: { userInfo: { username: "system:serviceaccount:default:ci" } } });
+  const path = "/apis/authentication.k8s.io/v1/selfsubjectreviews";
+  const review = () => test.send({ method: "POST", path, headers: { authorization }, user: null, body: {} });
+  const username = "system:serviceaccount:default:ci";
+  expect((await review()).json()).toMatchObject({ status: { userInfo: { username } } });
+
+  const label = (since: string | null) =>
+    test.send({
+      method: "PATCH",
+      path: "/api/v1/namespaces/default/secrets/ci-token",
+      headers: { "content-type": "application/merge-patch+json" },
+      body: { metadata: { labels: { "kubernetes.io/legacy-token-invalid-since": since } } },
+    });
+  await label("2026-01-31");
+  await expect.poll(async () => (await review()).code).toBe(401);
+  await label(null);
+  await expect.poll(async () => (await review()).code).toBe(201);
 });
 
 describe("runtime classes", () => {

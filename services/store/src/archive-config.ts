@@ -10,8 +10,10 @@ type Context = Findings & { readonly dataDir: string; readonly given: ReadonlySe
 export function archiveSettings(values: StoreFlagValues, context: Context): ArchiveSettings | undefined {
   const { dataDir, given, problems, warnings } = context;
   if (!values.archive) {
+    // Whoever sets a retention expects a history, unless they have turned it off themselves.
+    const findings = given.has("archive") ? warnings : problems;
     for (const name of given)
-      if (name.startsWith("archive-")) warnings.push(`--${name} has no effect without --archive`);
+      if (name.startsWith("archive-")) findings.push(`--${name} has no effect without --archive`);
     return undefined;
   }
   const limit = (name: `archive-${"bytes" | `${"" | "secret-" | "heartbeat-"}retention`}`): number => {

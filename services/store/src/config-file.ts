@@ -2,6 +2,7 @@
 import { messageOf } from "@keelson/base";
 import type { FlagSpec } from "@keelson/process";
 import type { Findings } from "./flags.ts";
+import { reportUnknownKey } from "./unknown-settings.ts";
 
 /** Reads a configuration file into a plain value. Throws an error that is fit to show to the user. */
 export type LoadFile = (path: string) => unknown;
@@ -61,7 +62,7 @@ function flatten(file: unknown, { flags, problems, warnings }: Reading): Record<
       else if (flag !== undefined) settings[name] = flagText(flag, value);
       // etcd skips every unknown key. A misspelt TLS setting would leave a port open, so that is an error here.
       else if (group?.endsWith("-security") === true) problems.push(`unknown setting in ${group}: ${key}`);
-      else warnings.push(`${name} in the configuration file has no effect: there is no such setting`);
+      else reportUnknownKey(name, { flags, problems, warnings });
     }
   };
   if (isMap(file)) visit(file, undefined);

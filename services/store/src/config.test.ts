@@ -185,6 +185,26 @@ describe("sources", () => {
     });
   });
 
+  it("reject a mistyped key of the file", () => {
+    expect(parseStoreConfig(["--config-file=f"], {}, () => ({ data_dir: "/data" }))).toEqual({
+      ok: false,
+      problems: ["unknown setting in the configuration file: data_dir; did you mean data-dir?"],
+    });
+  });
+
+  it.each([
+    ["--listen-client-urls=https://10.0.0.1:2379,http://10.0.0.1:4001", "--trusted-ca-file=ca", false],
+    ["--listen-client-http-urls=http://0.0.0.0:4001", "--trusted-ca-file=ca", false],
+    ["--listen-peer-urls=http://10.0.0.1:2380", "--peer-trusted-ca-file=ca", false],
+    ["--listen-client-urls=https://10.0.0.1:2379,http://127.0.0.1:2379", "--trusted-ca-file=ca", true],
+    ["--listen-metrics-urls=http://0.0.0.0:2381", "--trusted-ca-file=ca", true],
+    ["--listen-peer-urls=http://10.0.0.1:2380", "--trusted-ca-file=ca", true],
+  ])("serve no data to the network without the certificate that they ask for: %s %s", (urls, ca, isAccepted) => {
+    const parsed = parseStoreConfig([urls, ca, "--cert-file=c", "--key-file=k"], {});
+    const problems = parsed.ok ? [] : parsed.problems;
+    expect(problems).toEqual(isAccepted ? [] : [expect.stringContaining("would admit anyone on the network")]);
+  });
+
   it("take a setting by its older name, too", () => {
     expect(config("--experimental-snapshot-catchup-entries=70").snapshotCatchupEntries).toBe(70);
     expect(config("--snapshot-catchup-entries=80").snapshotCatchupEntries).toBe(80);

@@ -29,10 +29,20 @@ export function tlsConfig(
   for (const [name, urls] of Object.entries(listen)) {
     const secure = urls.find((url) => url.secure);
     const prefix = name === "peer" ? "peer-" : "";
+    // etcd only warns of this. The metrics port serves no data.
+    const open = name === "metrics" ? undefined : urls.find(isPlainOnNetwork);
+    if (open !== undefined && values[`${prefix}trusted-ca-file`] !== undefined)
+      problems.push(
+        `--listen-${name}-urls: ${open.text} would admit anyone on the network without the certificate that --${prefix}trusted-ca-file asks for; use https, or a loopback address`,
+      );
     if (secure !== undefined && (name === "peer" ? peerTls : clientTls) === undefined)
       problems.push(`--listen-${name}-urls: ${secure.text} needs --${prefix}cert-file and --${prefix}key-file`);
   }
   return { clientTls, peerTls, peerClientTls: asClient(peerTls, values, problems) };
+}
+
+function isPlainOnNetwork({ secure, address }: StoreUrl): boolean {
+  return !secure && !/^(?:unix|localhost|127(?:\.\d+){3}|\[::1\]):/.test(address);
 }
 
 /** The files of the client port (`prefix` "") or of the peer port; undefined without a certificate. */

@@ -2,12 +2,23 @@
 
 /** No name in a cluster is longer. */
 const nameLengthMax = 253;
+/** From this length on, two edits are still taken for a typing error. */
+const longNameLengthMin = 12;
 
 /** The most similar candidate, if it is at most one edit in three characters away. Letter case is no edit. */
 export function closest(name: string, candidates: Iterable<string>): string | undefined {
+  return closestWithin(name, candidates, Math.min(3, Math.ceil(name.length / 3)));
+}
+
+/** Like `closest`, but strict enough to reject `name` for it: different names are rarely this near by chance. */
+export function mistypedName(name: string, candidates: Iterable<string>): string | undefined {
+  return closestWithin(name, candidates, name.length < longNameLengthMin ? 1 : 2);
+}
+
+function closestWithin(name: string, candidates: Iterable<string>, editsAllowed: number): string | undefined {
   if (name.length > nameLengthMax) return undefined;
   let best: string | undefined;
-  let editsMax = Math.min(3, Math.ceil(name.length / 3));
+  let editsMax = editsAllowed;
   for (const candidate of candidates) {
     if (Math.abs(candidate.length - name.length) > editsMax) continue;
     const edits = editDistance(name.toLowerCase(), candidate.toLowerCase());

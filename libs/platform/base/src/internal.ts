@@ -1,4 +1,5 @@
 // Names that only Keelson's own packages share. No release promises them.
+export { mistypedName } from "./closest.ts";
 export { LruCache } from "./lru-cache.ts";
 export { memoizedOnFiles } from "./memoized-on-files.ts";
 export { checkOptions, type OptionRules } from "./option-checker.ts";

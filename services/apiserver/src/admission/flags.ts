@@ -1,4 +1,5 @@
 // The flags that choose and configure admission plugins.
+import { mistypedName } from "@keelson/base/internal";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import { admissionPluginNames, pluginsInUse } from "./admission.ts";
 import type { DefaultTolerations } from "./pod-defaults.ts";
@@ -60,7 +61,10 @@ export function admissionConfigOf(
     }
   }
   for (const plugin of disabled) {
-    if (!known.includes(plugin))
+    const meant = mistypedName(plugin, known);
+    if (meant !== undefined && meant !== plugin)
+      problems.push(`--disable-admission-plugins: there is no plugin ${plugin}; did you mean ${meant}?`);
+    else if (!known.includes(plugin))
       warnings.push(`--disable-admission-plugins: ${plugin} has no effect: there is no such plugin`);
     else if (enabled.includes(plugin))
       warnings.push(`--enable-admission-plugins: ${plugin} has no effect: it is also disabled`);

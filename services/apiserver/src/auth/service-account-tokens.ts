@@ -44,6 +44,9 @@ export type TokenOptions = {
 };
 
 const leewaySeconds = 10;
+const tokenSecretType = "kubernetes.io/service-account-token";
+/** Makes the token of such a Secret invalid until the label is removed. */
+const invalidSinceLabel = "kubernetes.io/legacy-token-invalid-since";
 
 export function createTokenAuthenticator(options: TokenOptions): TokenAuthenticator {
   return {
@@ -112,6 +115,8 @@ async function checkClaims(
       const object = await options.lookup(`${kind}s`, kind === "node" ? "" : namespace, stringAt(bound, "name"));
       if (object === undefined || object.metadata.uid !== uid)
         return refuse(`the ${kind} the token is bound to no longer exists`);
+      if (object["type"] === tokenSecretType && (object.metadata.labels?.[invalidSinceLabel] ?? "") !== "")
+        return refuse(`the token's Secret has the label ${invalidSinceLabel}`);
     }
     if (kind === "secret") continue;
     extra[`authentication.kubernetes.io/${kind}-name`] = [stringAt(bound, "name")];

@@ -1,4 +1,5 @@
 // --runtime-config: turns built-in group versions and resources off. The most specific entry decides.
+import { mistypedName } from "@keelson/base/internal";
 import { createKindTable, formatApiVersion, type Kind, type KindTable } from "@keelson/api";
 import { ownKinds } from "./served-kinds.ts";
 
@@ -19,7 +20,9 @@ export function parseRuntimeConfig(entries: readonly string[], { problems, warni
     // The core group has several spellings.
     const key = given.replace(/^(?:api)?\/(?=v1(?:\/|$))/, "").replace(/^api\/legacy$/, "v1");
     config.set(key, value !== "false");
-    if (!known.has(key) && !key.startsWith("api/"))
+    const meant = known.has(key) ? undefined : resourceLike(key, known);
+    if (meant !== undefined) problems.push(`--runtime-config: unknown resource ${given}; did you mean ${meant}?`);
+    else if (!known.has(key) && !key.startsWith("api/"))
       warnings.push(`--runtime-config: ${given} has no effect: this server has no such API`);
     else if (value !== "false" && ["api/all", "api/beta", "api/alpha"].includes(key))
       warnings.push(`--runtime-config: ${given} adds no API: this server serves all that it has by default`);
@@ -29,6 +32,15 @@ export function parseRuntimeConfig(entries: readonly string[], { problems, warni
   if (config.get("metrics.k8s.io/v1beta1") === false && !config.has("metrics.k8s.io/v1"))
     config.set("metrics.k8s.io/v1", false);
   return config;
+}
+
+/** For `GROUP/VERSION/RESOURCE`, the key of a resource of that version with nearly the same name. */
+function resourceLike(key: string, known: ReadonlySet<string>): string | undefined {
+  const [, version, resource] = /^((?:[^/]+\/)?v\d\w*\/)([^/]+)$/.exec(key) ?? [];
+  if (version === undefined || resource === undefined) return undefined;
+  const siblings = [...known].filter((one) => one.startsWith(version)).map((one) => one.slice(version.length));
+  const meant = mistypedName(resource, siblings);
+  return meant === undefined ? undefined : version + meant;
 }
 
 /** `config` with every version of these built-in resources turned off. */

@@ -1,5 +1,6 @@
-// --feature-gates. A few gates can be turned off. Any other setting that does not describe this server gets a warning.
-// Unlike upstream, an unknown gate is no error: a cluster that sets one must still start after an upgrade.
+// --feature-gates. A few gates can be turned off. Turning off any other feature of this server is an error, since that is
+// how operators close what they do not trust. A gate that only upstream has gets a warning, unless it looks mistyped.
+import { mistypedName } from "@keelson/base/internal";
 
 /** Features that this server always has. */
 const implementedGates: ReadonlySet<string> = new Set([
@@ -129,12 +130,15 @@ export function parseFeatureGates(entries: readonly string[], { problems, warnin
   }
   const disabled = new Set<string>();
   for (const [name, isOn] of settings) {
-    const noEffect = (why: string): void =>
-      void warnings.push(`--feature-gates: ${name}=${isOn} has no effect: ${why}`);
+    const noEffect = `--feature-gates: ${name}=${isOn} has no effect`;
+    const meant = mistypedName(name, [...switchableGates.keys(), ...implementedGates]);
     if (switchableGates.has(name)) {
       if (!isOn) disabled.add(name);
-    } else if (!implementedGates.has(name)) noEffect("this server has no such gate");
-    else if (!isOn) noEffect("the feature is always on");
+    } else if (implementedGates.has(name)) {
+      if (!isOn) problems.push(`${noEffect}: the feature is always on`);
+    } else if (name === "AllBeta" && !isOn) problems.push(`${noEffect}: most beta features are always on`);
+    else if (meant === undefined) warnings.push(`${noEffect}: this server has no such gate`);
+    else problems.push(`${noEffect}: this server has no such gate; did you mean ${meant}?`);
   }
   return disabled;
 }

@@ -80,12 +80,25 @@ it("pflag's spellings are read", () => {
 it.each([
   ["kube:ImageVolume=T,SidecarContainers=true,WatchList=false", undefined],
   ["ImageVolume=false,ImageVolume=true", undefined],
-  ["ImageVolume=false", "ImageVolume=false has no effect: the feature is always on"],
+  ["ImageVolume=false", "error: --feature-gates: ImageVolume=false has no effect: the feature is always on"],
   ["CBORServingAndStorage=true", "CBORServingAndStorage=true has no effect"],
   ["AllAlpha=true", "AllAlpha=true has no effect"],
-  ["imagevolume=true", "imagevolume=true has no effect: this server has no such gate"],
+  ["AllBeta=false", "error: --feature-gates: AllBeta=false has no effect"],
+  [
+    "WatchLst=false",
+    "error: --feature-gates: WatchLst=false has no effect: this server has no such gate; did you mean",
+  ],
   ["SidecarContainers=false", "SidecarContainers=false has no effect"],
   ["ImageVolume", 'error: --feature-gates: "ImageVolume" is not'],
 ])("--feature-gates=%s", (gates, finding) => {
   expect(findings(`--feature-gates=${gates}`)).toEqual(finding === undefined ? [] : [expect.stringContaining(finding)]);
+});
+
+it.each([
+  ["--disable-admission-plugins=PodSecurty", /^error: .*did you mean PodSecurity/],
+  ["--disable-admission-plugins=ImagePolicyWebhook", /^--disable.* no such plugin$/],
+  ["--runtime-config=batch/v1/cronjob=false", /^error: .*did you mean batch\/v1\/cronjobs/],
+  ["--runtime-config=batch/v1beta1=false", /^--runtime-config.* no such API$/],
+])("%s: a typing error is rejected, and what only upstream has is not", (flag, finding) => {
+  expect(findings(flag)).toEqual([expect.stringMatching(finding)]);
 });

@@ -232,6 +232,14 @@ test("an export is mounted once, with the volume's options, and without fsGroup 
   expect([node.events, volumes.usesFileServer("u")]).toEqual([[], true]);
 });
 
+test("the annotation for mount options takes precedence over the field", async () => {
+  const node = new TestNode();
+  const annotations = { "volume.beta.kubernetes.io/mount-options": "noexec,sec=krb5p" };
+  await node.bind({ metadata: { name: "pv", annotations }, spec: { nfs: server, mountOptions: ["noatime"] } });
+  await node.run(node.start(), podWith([claim]));
+  expect(node.attempts).toEqual([expect.stringMatching(/ -o retry=0,noexec,sec=krb5p,fg$/)]);
+});
+
 test("a failed mount is reported and repeated ever more slowly, until it works or its pod goes", async () => {
   const node = new TestNode();
   const volumes = node.start();

@@ -36,23 +36,11 @@ export const metadataWithoutEffect: readonly MetadataWithoutEffect[] = [
     missing: "pods do not get this group; use their supplementalGroups",
   },
   {
-    definition: "core.v1.PersistentVolume",
-    map: "annotations",
-    key: "volume.beta.kubernetes.io/mount-options",
-    missing: "the volume is mounted without these options",
-  },
-  {
     definition: "core.v1.Pod",
     map: "labels",
     key: "kubernetes.io/os",
     missing: "a Linux node runs the pod all the same; use spec.os or a node selector",
     harmless: /^linux$/,
-  },
-  {
-    definition: "core.v1.Secret",
-    map: "labels",
-    key: "kubernetes.io/legacy-token-invalid-since",
-    missing: "the token stays valid until the Secret is deleted",
   },
   { definition: "core.v1.Service", map: "annotations", key: "service.kubernetes.io/topology-aware-hints", ...noHints },
   { definition: "core.v1.Service", map: "annotations", key: "service.kubernetes.io/topology-mode", ...noHints },

@@ -109,7 +109,12 @@ export function persistentVolumeSetup(volume: PersistentVolume, readOnly = false
     const origin = isProvisioned ? { provisionedVolume: name } : {};
     return { kind: "path", path: spec.local.path, type, owned: true, mode: 0o777, localVolume: name, ...origin };
   }
-  if (spec?.nfs !== undefined) return nfsSetup(spec.nfs, { name, readOnly, mountOptions: spec.mountOptions ?? [] });
+  if (spec?.nfs !== undefined) {
+    // As upstream, the older annotation takes precedence, and CSI volumes do not read it.
+    const annotated = annotations["volume.beta.kubernetes.io/mount-options"]?.split(",");
+    const mountOptions = annotated?.filter((option) => option !== "") ?? spec.mountOptions ?? [];
+    return nfsSetup(spec.nfs, { name, readOnly, mountOptions });
+  }
   const general = ["accessModes", "capacity", "claimRef", "mountOptions", "nodeAffinity", "persistentVolumeReclaimPolicy", "storageClassName", "volumeAttributesClassName", "volumeMode"]; // prettier-ignore
   const field = Object.keys(spec ?? {}).find((name) => !general.includes(name)) ?? "(none)";
   return {

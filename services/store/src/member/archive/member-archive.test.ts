@@ -289,8 +289,10 @@ test("a revision's age is what its cause says, but not more than that of an earl
   expect((await member.status()).oldestTimeMs).toBe(nowMs - 5_000);
 });
 
-test("the archive is off by default, and its flags then say that they have no effect", () => {
-  expect(parseStoreConfig(["--archive-bytes=1"], {})).toMatchObject({
+test("the archive is off by default, and its flags are then rejected", () => {
+  expect(parseStoreConfig([], {})).toMatchObject({ config: { archive: undefined } });
+  expect(parseStoreConfig(["--archive-bytes=1"], {}).ok).toBe(false);
+  expect(parseStoreConfig(["--archive=false", "--archive-bytes=1"], {})).toMatchObject({
     config: { archive: undefined },
     warnings: ["--archive-bytes has no effect without --archive"],
   });

@@ -1,2 +1,0 @@
-// The check of the options of `keelson/testing`.
-export { checkOptions } from "@keelson/base/internal";
