@@ -13,6 +13,7 @@ import { chaosOperatorCommand } from "./commands/chaos-operator.ts";
 import { completionCommand } from "./commands/completion.ts";
 import { crictlCommand } from "./commands/crictl.ts";
 import { dashboardCommand } from "./commands/dashboard.ts";
+import { encryptionRotateCommand } from "./commands/encryption-rotate.ts";
 import { envtestCommand } from "./commands/envtest.ts";
 import { feedCommand } from "./commands/feed.ts";
 import { atCommand } from "./commands/history/at.ts";
@@ -102,6 +103,7 @@ export const commands: readonly Command[] = [
   certsRenewCommand,
   certsRotateCommand,
   certificateKeyCommand,
+  encryptionRotateCommand,
   ...kubeconfigCommands,
   initCommand,
   joinCommand,

@@ -23,6 +23,7 @@ export const commandModules: Readonly<Record<string, () => Promise<object>>> = {
   dashboard: () => import("./commands/dashboard.ts"),
   diff: () => import("./commands/history/diff.ts"),
   down: () => import("./commands/running.ts"),
+  encryption: () => import("./commands/encryption-rotate.ts"),
   envtest: () => import("./commands/envtest.ts"),
   etcdctl: () => import("./commands/tools.ts"),
   events: () => import("./commands/history/events.ts"),
