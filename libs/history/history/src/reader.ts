@@ -40,6 +40,14 @@ export type LoadedChange = Versions & { readonly row: Row; readonly cause: Write
 
 export type Found = { readonly ref: ObjectRef; readonly object: JsonObject };
 
+export type FoundPage = {
+  readonly found: Found[];
+  /** The last key that was read, if more follow. */
+  readonly last: string | undefined;
+  /** Objects are withheld. `last` may be one of them, and so must not be shown. */
+  readonly isPartial: boolean;
+};
+
 type PageOptions = {
   readonly after: string;
   readonly limit: number;
@@ -264,29 +272,26 @@ export class Reader {
     return (await this.page(keyOfRef(prefix), { after: "", limit, revision: this.revision })).found;
   }
 
-  /**
-   * Reads `limit` keys below `prefix`, if the caller may list all of them. `last` is the last one, if more follow. If the
-   * page raises `lastWithheld`, it lacks objects, and `last` must not be shown.
-   */
-  async page(
-    prefix: string,
-    { after, limit, revision, mayEndEarly = false }: PageOptions,
-  ): Promise<{ readonly found: Found[]; readonly last: string | undefined }> {
+  /** Reads `limit` keys below `prefix`, if the caller may list all of them. */
+  async page(prefix: string, { after, limit, revision, mayEndEarly = false }: PageOptions): Promise<FoundPage> {
     const below = refOfKey(`${prefix}any`) ?? everything;
-    if (!(await this.#access.coversNow({ ...below, name: "" }, revision))) return { found: [], last: undefined };
+    if (!(await this.#access.coversNow({ ...below, name: "" }, revision)))
+      return { found: [], last: undefined, isPartial: false };
     const { from, end } = prefixRange(prefix);
     const start = after.startsWith(prefix) ? utf8(`${after}\0`) : from;
     this.#budget.spend(1);
     const { entries, count } = await this.#options.source.range(start, end, { limit, revision, mayEndEarly });
     const found: Found[] = [];
+    let isPartial = false;
     for (const entry of entries) {
       this.#budget.received(1, entry.value.length);
       const ref = refOfKey(text(entry.key));
-      if (ref !== undefined && (await this.#access.allowsState(ref, revision)))
-        found.push({ ref, object: objectIn(entry) });
+      if (ref === undefined) continue;
+      if (await this.#access.allowsState(ref, revision)) found.push({ ref, object: objectIn(entry) });
+      else isPartial = true;
     }
     const last = count > entries.length ? entries.at(-1) : undefined;
-    return { found, last: last && text(last.key) };
+    return { found, last: last && text(last.key), isPartial };
   }
 
   /** The names of all namespaces in this view, to find those in which the caller has rights. Not for an answer. */

@@ -162,6 +162,15 @@ describe("with RBAC", () => {
     for (const path of [...resumptions(maps, before), exactly(maps, before)]) expect(await read(path)).toContain(gone);
   });
 
+  it("nobody continues from a version that was erased, and an exact list says that it is gone", async () => {
+    const created = await create(maps, "m", { data: { password: "hunter2" } });
+    await write("PATCH", `${maps}/m`, { data: { password: null } });
+    await write("POST", `${historyRoot}/erasures?object=cm/m&namespace=default`);
+    for (const path of resumptions(maps, created)) expect(await read(path, {}), path).toContain(gone);
+    const { headers } = await test.send({ path: `${exactly(maps, created)}&labelSelector=app` });
+    expect(String(headers["warning"])).toContain("erased");
+  });
+
   describe("a new editor", () => {
     const about = "object=cm/m&namespace=default";
     const command = { headers: { "kubectl-session": "one" } };

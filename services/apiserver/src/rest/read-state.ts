@@ -4,13 +4,16 @@ import { AppError, compareBytes, startsWithBytes, text, utf8 } from "@keelson/ba
 import {
   expired,
   type FailureStatus,
+  type JsonObject,
   type Kind,
   resourceExpired,
   storagePrefix,
   tooLargeResourceVersion,
 } from "@keelson/api";
 import { type EtcdClient, prefixRange } from "@keelson/feeds";
+import { type Lost, whyLost } from "@keelson/history";
 import { type ContinueToken, encodeContinue, type ListOptions } from "@keelson/rest";
+import { isErasedValue } from "@keelson/wire";
 import { CachedObject } from "../cache/cached-object.ts";
 import { collectionOf } from "../cache/collection-of.ts";
 import type { Collection } from "../cache/collection.ts";
@@ -59,6 +62,8 @@ export type Page = {
   readonly next: string | undefined;
   /** Number of objects after this page, if there is no selector. Undefined if they were not counted. */
   readonly remaining: number | undefined;
+  /** With `past`: why the contents of objects are lost, also of those that the selector might have matched. */
+  readonly lost?: ReadonlySet<Lost>;
 };
 
 /** The resource version semantics of a list without a continue token. */
@@ -193,6 +198,7 @@ async function pageFromStore(parts: ReadStateParts, request: PageRequest, atRevi
   const isOne = request.start === "" && named.startsWith(prefix);
   const end = isOne ? utf8(`${named}\0`) : prefixRange(prefix).end;
   const found: CachedObject[] = [];
+  const lost = new Set<Lost>();
   let from = utf8(isOne ? named : prefix + request.start);
   let revision = atRevision;
   for (;;) {
@@ -201,14 +207,19 @@ async function pageFromStore(parts: ReadStateParts, request: PageRequest, atRevi
     for (const [index, entry] of read.entries.entries()) {
       if (request.limit > 0 && found.length === request.limit) {
         const remaining = read.isUncounted === true ? undefined : read.count - index;
-        return { revision, objects: found, next: nextStart(prefix, found), remaining };
+        return { revision, objects: found, next: nextStart(prefix, found), remaining, lost };
       }
+      // A controller would take what is left of an erased version for the object. Only `past` marks it as lost.
+      if (atRevision !== 0 && isErasedValue(entry.value))
+        throw new AppError("store.compacted", `revision ${revision} has an erased version`);
       const object = new CachedObject(entry.key, entry.value, entry.modRevision, entry.createRevision);
+      const whyIsLost = request.past && whyLost(object.transient as JsonObject);
+      if (whyIsLost !== undefined) lost.add(whyIsLost);
       if (request.selector.matches(object)) found.push(object);
     }
     const last = read.entries.at(-1);
     if (last === undefined || read.count <= read.entries.length)
-      return { revision, objects: found, next: undefined, remaining: 0 };
+      return { revision, objects: found, next: undefined, remaining: 0, lost };
     from = new Uint8Array([...last.key, 0]);
   }
 }

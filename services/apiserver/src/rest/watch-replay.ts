@@ -1,8 +1,8 @@
 // Replays changes older than the cache's history from the store's watch, until the cache can take over. A client has to
-// relist only if the store has compacted them.
-import { watchExpired } from "@keelson/api";
+// relist only if the store has compacted or erased them.
+import { expired, watchExpired } from "@keelson/api";
 import { prefixEnd, startsWithBytes } from "@keelson/base";
-import type { mvccpb } from "@keelson/wire";
+import { isErasedValue, type mvccpb } from "@keelson/wire";
 import type { EtcdClient } from "@keelson/feeds";
 import { CachedObject } from "../cache/cached-object.ts";
 import type { ChangeType, Collection } from "../cache/collection.ts";
@@ -39,8 +39,9 @@ export async function replayFromStore(
     ? { key: request.prefix, rangeEnd: prefixEnd(request.prefix) }
     : { key: new Uint8Array([0]), rangeEnd: new Uint8Array([0]) };
   let done = request.after;
+  let isErased = false;
   // The target is re-read each time, because the history keeps moving.
-  const reached = (): boolean => done >= collection.middle || request.closed() || parts.draining();
+  const reached = (): boolean => isErased || done >= collection.middle || request.closed() || parts.draining();
   try {
     const end = await parts.store.watch(
       { ...range, startRevision: request.after + 1, prevKv: true, progress: marks },
@@ -52,8 +53,10 @@ export async function replayFromStore(
           for (const event of events) {
             const revision = event.kv?.modRevision ?? 0;
             if (reached() && revision > done) break;
-            if (event.kv !== undefined && startsWithBytes(event.kv.key, request.prefix) && !emitEvent(event, request))
-              await request.drained();
+            const isWatched = event.kv !== undefined && startsWithBytes(event.kv.key, request.prefix);
+            isErased = isWatched && [event.kv, event.prevKv].some((kv) => kv !== undefined && isErasedValue(kv.value));
+            if (isErased) break;
+            if (isWatched && !emitEvent(event, request)) await request.drained();
             done = revision;
           }
           if (reached()) void scope.stop();
@@ -68,6 +71,8 @@ export async function replayFromStore(
       scope,
     );
     if (end.kind === "compacted") return { ok: false, status: watchExpired(request.after, end.revision) };
+    if (isErased)
+      return { ok: false, status: expired(`too old resource version: ${request.after}: later versions were erased`) };
     return { ok: true, value: done };
   } finally {
     await scope.stop();

@@ -69,8 +69,8 @@ async function readSnapshot(reader: Reader, scope: ClusterScope, after: string):
   const entries: Entry[] = [];
   for (const prefix of scope.prefixes.filter((one) => one > after || after.startsWith(one))) {
     const limit = snapshotPageObjects - entries.length;
-    const { found, last } = await reader.page(prefix, { after, revision, limit, mayEndEarly: true });
-    if (reader.lastWithheld > 0) return undefined;
+    const { found, last, isPartial } = await reader.page(prefix, { after, revision, limit, mayEndEarly: true });
+    if (isPartial) return undefined;
     for (const { ref, object } of found.filter((one) => scope.includes(one.ref) && scope.selects(one.object))) {
       const shown = await reader.present(ref, { before: undefined, after: object });
       entries.push({ key: utf8(keyOfRef(ref)), names: { ref }, after: shown.after });

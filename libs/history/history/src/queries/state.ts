@@ -5,7 +5,7 @@ import { AppError } from "@keelson/base";
 import { pageReadsMax } from "../limits.ts";
 import { displayName, keyOfRef, type ObjectRef, refOfKind } from "../object-ref.ts";
 import { isSecret, mapSecretValues, withoutCopies } from "../presentation.ts";
-import type { Found, Reader } from "../reader.ts";
+import type { Found, FoundPage, Reader } from "../reader.ts";
 import { lacksValues } from "../recording/unrecorded-values.ts";
 import { oldSecretsPermission, withheldError } from "../withheld.ts";
 
@@ -32,7 +32,6 @@ export async function state(
 ): Promise<{ readonly items: readonly StoredObject[]; readonly last: string | undefined }> {
   const reader = present.at(query.revision);
   const { found, last } = await readPage(reader, query);
-  if (reader.lastWithheld > 0) throw withheldError(`the state of revision ${query.revision}`);
   return { items: await Promise.all(found.map((one) => storedObject(reader, one))), last };
 }
 
@@ -52,7 +51,7 @@ async function readPage(
 ): Promise<{ readonly found: readonly Found[]; readonly last: string | undefined }> {
   const { resource, namespace = "", after, limit } = query;
   if (resource === undefined && namespace === "" && (await reader.mayReadEverything()))
-    return reader.page("/registry/", query);
+    return wholePage(reader, "/registry/", query);
   const isLeft = (prefix: string): boolean => prefix > after || after.startsWith(prefix);
   const found: Found[] = [];
   let namespaces: Promise<readonly string[]> | undefined;
@@ -61,7 +60,7 @@ async function readPage(
     if (!isLeft(keyOfRef(one))) continue;
     if (reader.work >= pageReadsMax && keyOfRef(one) > after) return { found, last: keyOfRef(one) };
     for (const prefix of (await listablePrefixes(reader, one, allNamespaces)).filter(isLeft)) {
-      const page = await reader.page(prefix, { ...query, limit: limit - found.length });
+      const page = await wholePage(reader, prefix, { ...query, limit: limit - found.length });
       found.push(...page.found);
       const last = found.at(-1);
       if (last !== undefined && (found.length >= limit || page.last !== undefined))
@@ -69,6 +68,12 @@ async function readPage(
     }
   }
   return { found, last: undefined };
+}
+
+async function wholePage(reader: Reader, prefix: string, query: StateQuery): Promise<FoundPage> {
+  const page = await reader.page(prefix, query);
+  if (page.isPartial) throw withheldError(`the state of revision ${query.revision}`);
+  return page;
 }
 
 /** The served resources in key order; with a namespace, only those that it can hold. */

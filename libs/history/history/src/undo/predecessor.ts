@@ -6,6 +6,7 @@ import { commandGapMs } from "../limits.ts";
 import { isResource, type ObjectRef, resourceName } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
+import { withheldError } from "../withheld.ts";
 import { deletionOf } from "./deletion.ts";
 import { mayBeReplaced } from "./earlier-object.ts";
 import { isByHelm } from "./helm-run.ts";
@@ -21,11 +22,17 @@ export type Predecessor = {
   readonly isReplaced: boolean;
 };
 
-/** Returns undefined if no readable object had the name, or if a controller or an undo deleted it. */
+/**
+ * Returns undefined if no readable object had the name, or if a controller or an undo deleted it. Throws AppError
+ * `history.forbidden` if the creation may have replaced an object that is withheld.
+ */
 export async function predecessorOf(reader: Reader, creation: LoadedChange): Promise<Predecessor | undefined> {
   const { key, ref, revision, timeMs } = creation.row;
   const earlier = reader.at(revision - 1);
   const [removal] = await earlier.load([...earlier.changesOf(key).take(1)]);
+  const previous = reader.index.previousOf(creation.row);
+  const mayBeReplacement = previous?.isByComponent === false && timeMs - previous.timeMs <= commandGapMs;
+  if (removal === undefined && mayBeReplacement && (await reader.expects(previous))) throw withheldError("this undo");
   if (removal?.row.type !== "delete") return undefined;
   const deletion = await deletionOf(earlier, ref, uidOf(removal.before));
   if (deletion?.before === undefined || deletion.row.isByComponent || isByUndo(deletion)) return undefined;
