@@ -35,6 +35,7 @@ import { exitWhenSuperseded } from "./recovery/superseded.ts";
 import { makeSelfSigned } from "./self-signed.ts";
 import { archiveTransferService } from "./rpc/archive-transfer.ts";
 import { authService } from "./rpc/auth.ts";
+import { awaitFirstRevision } from "./member/first-revision.ts";
 import { agreeOnLineageId, peerLineageService } from "./member/lineage-id.ts";
 import { backupService } from "./rpc/backup.ts";
 import { clusterService } from "./rpc/cluster.ts";
@@ -105,6 +106,7 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
       if (started.isReplica()) await lag.start();
       if (started.isReplica() && config.autoPromote) logger.log("warn", "--auto-promote has no effect on a replica");
       await announced(started.group, config.advertiseClientUrls, scope);
+      await awaitFirstRevision(started);
       if (stop.stopped) return;
       const served = [
         ...services(started, stop, world.secrets),

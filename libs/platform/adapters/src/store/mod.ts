@@ -6,6 +6,7 @@ export { createNodeHttpServer } from "../http/server.ts";
 export { readRevocationList } from "../identity/revocation-list.ts";
 export { openLmdbStorage } from "../lmdb/lmdb-storage.ts";
 export { lockDirectory } from "../node/directory-lock.ts";
+export { lastWrittenMs } from "../node/last-written.ts";
 export { diskSpace, requireFreeSpace } from "../node/free-space.ts";
 export { createNodeNames } from "../node/names.ts";
 export { useNativeCrc32c } from "../node/native-crc32c.ts";
