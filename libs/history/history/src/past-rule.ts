@@ -40,12 +40,17 @@ export class PastRule {
 
   /** Whether it allows the object as it was at `revision` or, with an empty name, every object of the collection. */
   async allowsState(permissionOf: PastPermissionOf, ref: ObjectRef, revision: number): Promise<boolean> {
-    const held = (await permissionOf({ ...ref, name: "" }))(ref.name);
-    if (ref.name !== "" || held.since <= revision) return this.allowsVersion(held, keyOfRef(ref), revision);
+    if (ref.name === "") return this.allowsAll(permissionOf, ref, revision);
+    return this.allowsVersion((await permissionOf({ ...ref, name: "" }))(ref.name), keyOfRef(ref), revision);
+  }
+
+  /** Whether it allows every object of the collection as it was at `revision`; with a name, every one of that name. */
+  async allowsAll(permissionOf: PastPermissionOf, ref: ObjectRef, revision: number): Promise<boolean> {
+    if ((await permissionOf({ ...ref, name: "" }))(ref.name).since <= revision) return true;
     if (revision < this.#index.compacted) return false;
     if (revision >= this.#index.revision) return true;
     for (const last of this.#index.lastChangesOf(ref)) {
-      if (last.revision <= revision) continue;
+      if (last.revision <= revision || (ref.name !== "" && last.ref.name !== ref.name)) continue;
       const permission = await permissionOf({ ...last.ref, name: "" });
       if (!this.allowsVersion(permission(last.ref.name), last.key, revision)) return false;
     }

@@ -1,6 +1,15 @@
 // Whether a list or watch of the ordinary API may be served at an earlier revision. Neither can leave an object out, or a
-// controller would take it for deleted. So it is served whole, or the client gets 410 and lists the present.
-import { type Kind, storagePrefix } from "@keelson/api";
+// controller would take it for deleted. So it is served whole, or refused: with 410 if it continues a list or
+// watch, so that the client lists the present.
+import {
+  expired,
+  failure,
+  type FailureStatus,
+  type Kind,
+  resourceExpired,
+  serviceUnavailable,
+  storagePrefix,
+} from "@keelson/api";
 import { AppError, equalBytes, startsWithBytes, utf8 } from "@keelson/base";
 import { isSecret, type ObjectRef, refOfKind } from "@keelson/history";
 import { oldSecretsPermission, type PastPermission, PastRule, withheldText } from "@keelson/history/internal";
@@ -21,22 +30,28 @@ export type PastRead = {
   readonly isExact: boolean;
 };
 
-/** Says why the request must get 410, or returns undefined if it may be served. */
-export async function whyWithheld(
+/** The answer to a request that may not be served; undefined if it may. */
+export async function refusalOf(
   parts: PastParts,
   context: RequestContext,
   read: PastRead,
-): Promise<string | undefined> {
-  if (await isOfEarlierNamespace(parts, context, read.revision)) return "it is of an earlier namespace of this name";
-  if (collectionOf(parts.cache, read.kind).lastRevision <= read.revision) return undefined;
+): Promise<FailureStatus | undefined> {
+  const { kind, revision, isExact } = read;
+  const tooOld = (why: string): FailureStatus => expired(`too old resource version: ${revision}: ${why}`);
+  if (await isOfEarlierNamespace(parts, context, revision)) return tooOld("it is of an earlier namespace of this name");
+  if (collectionOf(parts.cache, kind).lastRevision <= revision) return undefined;
   try {
     if (await isAllowed(parts, context, read)) return undefined;
   } catch (error) {
     if (!(error instanceof AppError) || !["history.indexing", "store.no-history"].includes(error.code)) throw error;
-    return `it is not known what you could read then: ${error.message}`;
+    if (!isExact) return tooOld(error.message);
+    if (error.code === "history.indexing") return serviceUnavailable(error.message);
   }
-  const needsValues = read.isExact && isSecret(read.kind);
-  return withheldText("it") + (needsValues ? `. Earlier values of Secrets also need ${oldSecretsPermission}` : "");
+  if (!isExact) return tooOld(withheldText("it"));
+  // To an exact list, 410 says that the history is gone, and a kubelet then gives up the data of deleted volumes.
+  if (revision < parts.history.index.storeStart) return resourceExpired();
+  const values = isSecret(kind) ? `. Earlier values of Secrets also need ${oldSecretsPermission}` : "";
+  return failure(403, "Forbidden", withheldText(`the list of ${kind.resource} at revision ${revision}`) + values);
 }
 
 /** From the cheapest proof to the dearest. The first serves every client whose roles have not changed meanwhile. */
@@ -56,7 +71,11 @@ async function isAllowed(parts: PastParts, { info, user }: RequestContext, read:
   };
   const ref = refOfKind(kind, info.namespace, info.name);
   if (hasLasted(await permissionOf(ref))) return true;
-  return isExact && new PastRule(await currentIndex(parts)).allowsState(permissionOf, ref, revision);
+  if (!isExact) return false;
+  const rule = new PastRule(await currentIndex(parts));
+  // In all namespaces, a name selects many objects.
+  const isOne = ref.name !== "" && (ref.namespace !== "" || !kind.namespaced);
+  return isOne ? rule.allowsState(permissionOf, ref, revision) : rule.allowsAll(permissionOf, ref, revision);
 }
 
 function readingOf({ verb, group, resource, namespace, name, nodeName }: RequestInfo, isExact: boolean): Reading {

@@ -57,6 +57,8 @@ const resumptions = (path: string, revision: number): string[] => [
 ];
 
 const gone = '"code":410';
+/** A client that continues must list again. To an exact list, 410 would say that the history is gone. */
+const refusalOf = (path: string): string => (path.includes("Exact") ? '"code":403' : gone);
 
 describe("with RBAC", () => {
   beforeEach(async () => {
@@ -68,9 +70,19 @@ describe("with RBAC", () => {
     const deleted = await write("DELETE", `${secrets}/db`);
     await bind("edit");
     const token = encodeContinue({ revision: created, start: "a", isExact: true });
-    for (const path of [exactly(secrets, created), `${secrets}?continue=${token}`, ...resumptions(secrets, created)]) {
+    const everywhere = `${exactly("/api/v1/secrets", created)}&fieldSelector=metadata.name=db`;
+    await create(`${rbac}/clusterrolebindings`, "edit", {
+      roleRef: { kind: "ClusterRole", name: "edit" },
+      subjects: [{ kind: "User", name: "bob" }],
+    });
+    for (const path of [
+      exactly(secrets, created),
+      everywhere,
+      `${secrets}?continue=${token}`,
+      ...resumptions(secrets, created),
+    ]) {
       expect(await read(path, {}), path).toContain(btoa("hunter2"));
-      expect(await read(path), path).toContain(gone);
+      expect(await read(path), path).toMatch(/"code":(?:403|410).*withheld|withheld.*"code":(?:403|410)/);
     }
     const about = "object=secret/db&namespace=default";
     for (const query of [
@@ -110,7 +122,7 @@ describe("with RBAC", () => {
     const rules = [{ apiGroups: ["*"], resources: ["*"], verbs: ["get", "list", "watch"] }];
     await create(`${rbac}/clusterroles`, "all", { rules });
     await bind("all");
-    expect(await read(exactly(maps, created))).toContain(gone);
+    expect(await read(exactly(maps, created))).toContain('"code":403');
   });
 
   it("a client continues while one binding replaces another, and not across a pause in its permission", async () => {
@@ -126,7 +138,8 @@ describe("with RBAC", () => {
     const unseen = await write("PATCH", `${maps}/m`, { data: { key: "unseen" } });
     await write("PATCH", `${maps}/m`, { data: { key: "last" } });
     await bind("view");
-    for (const path of [...resumptions(maps, start), exactly(maps, unseen)]) expect(await read(path)).toContain(gone);
+    for (const path of [...resumptions(maps, start), exactly(maps, unseen)])
+      expect(await read(path)).toContain(refusalOf(path));
     expect(await read(exactly(maps, start))).toContain("first");
   });
 
@@ -148,7 +161,7 @@ describe("with RBAC", () => {
     expect(await read(exactly(maps, created), robot)).toContain("earlier");
     await write("DELETE", `${accounts}/robot`);
     await create(accounts, "robot");
-    expect(await read(exactly(maps, created), robot)).toContain(gone);
+    expect(await read(exactly(maps, created), robot)).toContain('"code":403');
   });
 
   it("without a history of the store, a client continues while its binding and role are unchanged", async () => {
@@ -158,8 +171,9 @@ describe("with RBAC", () => {
     await write("PATCH", `${maps}/m`, { data: { key: "second" } });
     test.server.history.source.scan = () => Promise.reject(new AppError("store.no-history", "this is etcd"));
     for (const path of [...resumptions(maps, start), exactly(maps, start)])
-      expect(await read(path)).not.toContain(gone);
-    for (const path of [...resumptions(maps, before), exactly(maps, before)]) expect(await read(path)).toContain(gone);
+      expect(await read(path)).not.toContain('"code"');
+    for (const path of [...resumptions(maps, before), exactly(maps, before)])
+      expect(await read(path)).toContain(refusalOf(path));
   });
 
   it("nobody continues from a version that was erased, and an exact list says that it is gone", async () => {
@@ -265,7 +279,8 @@ describe("with a webhook", () => {
     expect(await read(maps)).toContain("first");
     await write("PATCH", `${maps}/m`, { data: { key: "second" } });
     for (const path of resumptions(maps, listed)) expect(await read(path), path).not.toContain(gone);
-    for (const path of [...resumptions(maps, before), exactly(maps, before)]) expect(await read(path)).toContain(gone);
+    for (const path of [...resumptions(maps, before), exactly(maps, before)])
+      expect(await read(path)).toContain(refusalOf(path));
     expect(await read(`${historyRoot}/changes?object=cm&patch=true`)).not.toContain('"earlier"');
     verdict = () => ({ allowed: true });
     expect(await read(exactly(maps, before))).toContain("earlier");
@@ -280,7 +295,7 @@ describe("with a webhook", () => {
     verdict = () => ({ allowed: false });
     expect(await read(maps)).toContain("first");
     await write("PATCH", `${maps}/m`, { data: { key: "second" } });
-    expect(await read(exactly(maps, denied))).toContain(gone);
+    expect(await read(exactly(maps, denied))).toContain('"code":403');
     expect(await read(exactly(maps, listed))).toContain("first");
   });
 });

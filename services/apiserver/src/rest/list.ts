@@ -1,20 +1,12 @@
 // LIST: one page of objects in the form the client asked for.
-import {
-  badRequest,
-  expired,
-  type FailureStatus,
-  formatApiVersion,
-  type Kind,
-  type KubeObject,
-  tableOf,
-} from "@keelson/api";
+import { badRequest, type FailureStatus, formatApiVersion, type Kind, type KubeObject, tableOf } from "@keelson/api";
 import { decodeContinue, encodeContinue, first, parseListOptions, protobufMedia, type Shape } from "@keelson/rest";
 import type { CachedObject } from "../cache/cached-object.ts";
 import { atVersion } from "../extensions/at-version.ts";
 import type { Conversions } from "../extensions/conversions.ts";
 import { listObjectsAtOnce } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
-import { whyWithheld } from "../past/ordinary-reads.ts";
+import { refusalOf } from "../past/ordinary-reads.ts";
 import type { PastParts } from "../past/past-permissions.ts";
 import { type Answer, answerFailure, answerObject } from "../request/answer.ts";
 import { formFor } from "../request/negotiate.ts";
@@ -81,9 +73,8 @@ export async function readRequestedPage(
   // watch, or it would repeat both for ever.
   const isExact = isList && (token === undefined ? options.match === "Exact" : token.token.isExact === true);
   const past = token?.token.revision ?? (wanted.kind === "exact" ? wanted.revision : -1);
-  const withheld = past > 0 ? await whyWithheld(parts, context, { kind, revision: past, isExact }) : undefined;
-  if (withheld !== undefined)
-    return { ok: false, status: expired(`The resourceVersion for the provided list is too old: ${withheld}.`) };
+  const refusal = past > 0 ? await refusalOf(parts, context, { kind, revision: past, isExact }) : undefined;
+  if (refusal !== undefined) return { ok: false, status: refusal };
   const request = {
     past: isExact ? parts.history.source : undefined,
     kind,

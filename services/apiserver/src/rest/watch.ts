@@ -1,21 +1,13 @@
 // WATCH: chooses the starting point and sends the initial events, then hands over to watch-follow.ts. Headers are sent
 // immediately, and a slow client delays only its own watch.
 import { text, utf8 } from "@keelson/base";
-import {
-  expired,
-  type FailureStatus,
-  formatApiVersion,
-  invalid,
-  type Kind,
-  storagePrefix,
-  tooManyRequests,
-} from "@keelson/api";
+import { type FailureStatus, formatApiVersion, invalid, type Kind, storagePrefix, tooManyRequests } from "@keelson/api";
 import { type ListOptions, type Negotiated, parseListOptions, type Shape } from "@keelson/rest";
 import { collectionOf } from "../cache/collection-of.ts";
 import type { Collection } from "../cache/collection.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import { futureRevisionWaitMs, watchesMax, watchEventsPerTurn } from "../limits.ts";
-import { whyWithheld } from "../past/ordinary-reads.ts";
+import { refusalOf } from "../past/ordinary-reads.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import { type GzipResponse, gzipResponse } from "../request/gzip-response.ts";
 import { formFor } from "../request/negotiate.ts";
@@ -169,12 +161,12 @@ class WatchSession {
     // A revision of another server may be ahead of this cache for a moment.
     await this.#parts.cache.reached(revision, futureRevisionWaitMs);
     const after = (await this.#mayEndInside(revision)) ? revision - 1 : revision;
-    const withheld = await whyWithheld(this.#parts, this.#context, {
+    const refusal = await refusalOf(this.#parts, this.#context, {
       kind: this.#kind,
       revision: after,
       isExact: false,
     });
-    if (withheld !== undefined) return this.#refuseStart(expired(`too old resource version: ${revision}: ${withheld}`));
+    if (refusal !== undefined) return this.#refuseStart(refusal);
     if (after < revision) this.#writer = withoutKnownEvents(this.#writer, revision, this.#collection);
     return this.#from(after, true);
   }
