@@ -3,13 +3,13 @@
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { eventually, runCommand, smallControlPlane, temporaryDirectory } from "../e2e/local-cluster.ts";
+import { smallControlPlane, temporaryDirectory } from "../e2e/local-cluster.ts";
 import { MachineLab, placeFlags } from "../fixtures/machines/machine-lab.ts";
 import { meaningOf } from "./meaning.ts";
+import { createShop, program, type Run } from "./programs.ts";
+import { recordHistory } from "./record-history.ts";
 import { linesOf, recordedSurfaces, releaseNetwork } from "./records.ts";
 import { surfaceOf } from "./surface.ts";
-
-type Run = (...words: readonly string[]) => Promise<string>;
 
 /** `checkout` has its dependencies installed. Returns the folder of the record. */
 export async function record(checkout: string): Promise<string> {
@@ -17,7 +17,9 @@ export async function record(checkout: string): Promise<string> {
   const folder = join(import.meta.dirname, `release-${version}`);
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder);
-  const keelson = program(process.execPath, join(checkout, "services/cli/src/main.ts"));
+  const main = join(checkout, "services/cli/src/main.ts");
+  const keelson = program(process.execPath, main);
+  await recordHistory(main, folder);
   await recordLocalCluster(keelson, folder);
   await recordMachine(keelson, folder);
   writeFileSync(join(folder, "meaning.txt"), `${(await meaningOf(folder)).join("\n")}\n`);
@@ -70,21 +72,6 @@ async function recordMachine(keelson: Run, folder: string): Promise<void> {
   }
 }
 
-async function createShop(kubectl: Run): Promise<void> {
-  const create = (file: string) => kubectl("create", "--validate=false", "-f", join(import.meta.dirname, file));
-  await create("shop.yaml");
-  await eventually("the custom resource", () => create("widget.yaml"), 90_000);
-  await kubectl("-n", "shop", "rollout", "status", "deployment/web", "--timeout=5m");
-}
-
 function pack(archive: string, directory: string, members: readonly string[]): void {
   execFileSync("tar", ["-czf", archive, "--exclude=images", "--exclude=*.log", "-C", directory, ...members]);
-}
-
-function program(command: string, ...first: readonly string[]): Run {
-  return async (...words) => {
-    const { code, out, err } = await runCommand(command, [...first, ...words]);
-    if (code !== 0) throw new Error(`${words.join(" ")}: ${err}${out}`);
-    return out;
-  };
 }
