@@ -55,6 +55,8 @@ type MemberConfig = {
   readonly forceNewCluster: boolean;
   /** This replica becomes the only member of a new store. */
   readonly takesOver?: boolean;
+  /** A recovery accepts a clock that is behind the data. */
+  readonly ignoresClock?: boolean;
   readonly strictReconfigCheck: boolean;
   readonly maxLearners: number;
   /** A learner requests its own promotion. */
@@ -209,6 +211,7 @@ function build(values: Values, given: ReadonlySet<string>, findings: Findings): 
     initialClusterState: values["initial-cluster-state"] === "existing" ? "existing" : "new",
     forceNewCluster: values["force-new-cluster"],
     takesOver: values["take-over"],
+    ignoresClock: values["ignore-clock"],
     strictReconfigCheck: values["strict-reconfig-check"],
     autoPromote: values["auto-promote"],
     avoidsLeadership: values["avoid-leadership"],

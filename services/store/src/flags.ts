@@ -68,6 +68,7 @@ export const storeFlags = {
     "start a single-member cluster from this member's data, after the other members are permanently lost",
   ),
   "take-over": toggle("make this replica the only member of a new store, after the voters are lost"),
+  "ignore-clock": toggle("go on with --force-new-cluster or --take-over although the clock is behind the data"),
   "strict-reconfig-check": toggle("reject membership changes that would cause quorum loss", true),
   ...graduated("max-learners", count("maximum number of learners that this member allows as leader", 1)),
   "auto-promote": toggle("promote this learner as soon as it has caught up, without `member promote`"),

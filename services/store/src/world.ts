@@ -44,6 +44,8 @@ export type StoreWorld = {
   readonly requireRoom?: (directory: string, bytesMin: number) => void;
   /** The size and free space of the file system that holds a directory. */
   readonly diskSpace?: (directory: string) => DiskSpace;
+  /** The newest modification time of the files below a directory. */
+  readonly lastWrittenMs?: (directory: string) => number;
   readonly createSelfSigned: (
     order: SelfSignedOrder,
   ) => Promise<{ readonly certificate: string; readonly key: string }>;

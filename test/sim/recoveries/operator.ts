@@ -135,6 +135,7 @@ export class Operator {
     const deployment = this.#deployment;
     const { prng } = this.#run;
     const source = deployment.member(machine);
+    await this.#tryWithWrongClock(machine, () => this.#startWith(machine, flag));
     for (let cuts = prng.pick([0, 0, 1, 3]); cuts > 0; cuts--) {
       await this.#site.powerOff(machine);
       deployment.start(machine, flag);
@@ -154,6 +155,16 @@ export class Operator {
       this.#run.count("repeated");
     }
     if (prng.chance(0.5)) await this.#restart(machine);
+  }
+
+  /** Now and then the machine's clock is far behind at the first attempt, which must be refused. */
+  async #tryWithWrongClock(machine: number, attempt: () => Promise<Failure | undefined>): Promise<void> {
+    if (this.#site.setClock === undefined || !this.#run.prng.chance(0.2)) return;
+    this.#site.setClock(machine, false);
+    const failure = await attempt();
+    this.#site.setClock(machine, true);
+    check(failure !== undefined, "revisions", `m${machine} recovered with a clock that is behind`);
+    if (failure.code === "store.wrong-clock") this.#run.count("refused: the clock is behind");
   }
 
   /** Does what the refusal says. The recovery must then have the newest data of all members that were within reach. */
@@ -198,18 +209,19 @@ export class Operator {
     // With the flags of the first cluster. Its third member may come back with its old data instead of being restored.
     const cluster = prng.chance(0.4) ? [1, 2, 3] : [prng.pick(machineNumbers)];
     const restored = cluster.length === 3 && prng.chance(0.5) ? [1, 2] : cluster;
-    let bumpRevision = prng.chance(0.2) ? 0 : undefined;
+    const bumpRevision = prng.chance(0.2) ? 0 : undefined;
     const kind = `restore of ${cluster.length}${bumpRevision === 0 ? " without a bump" : ""}`;
     this.#run.story(`${kind}: ${snapshot} on ${namesOf(restored)}`);
     for (const machine of machineNumbers) await this.#site.powerOff(machine);
-    const restoreOn = async (machine: number): Promise<number | undefined> => {
-      await deployment.wipe(machine);
-      const { failure, advisedBump } = await this.#site.restore(machine, { snapshot, cluster, bumpRevision });
+    for (const machine of restored) {
+      const restore = async (): Promise<Failure | undefined> => {
+        await deployment.wipe(machine);
+        return (await this.#site.restore(machine, { snapshot, cluster, bumpRevision })).failure;
+      };
+      if (bumpRevision === undefined) await this.#tryWithWrongClock(machine, restore);
+      const failure = await restore();
       check(failure === undefined, "success", `the restore failed: ${failure?.message}`);
-      return advisedBump;
-    };
-    if (cluster.length > 1 && bumpRevision === undefined && deployment.histories > 1) bumpRevision = await restoreOn(1);
-    for (const machine of restored) await restoreOn(machine);
+    }
     if (bumpRevision === 0) deployment.restartEtcdClients();
     for (const machine of restored) {
       deployment.members.set(machine, { ...backup, launch: { cluster, state: "new" } });

@@ -97,9 +97,7 @@ export class ProcessSite implements Site {
     ];
     return new Promise((resolve) => {
       execFile(process.execPath, [cliMain, ...words], (error, _out, err) => {
-        const advised = /--bump-revision=(\d+)/.exec(err)?.[1];
-        if (error !== null) resolve({ failure: failureIn(err) });
-        else resolve({ advisedBump: advised === undefined ? undefined : Number(advised) });
+        resolve(error === null ? {} : { failure: failureIn(err) });
       });
     });
   }

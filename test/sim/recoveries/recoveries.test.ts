@@ -12,7 +12,9 @@ test("no sequence of disasters and recoveries breaks a guarantee", { timeout: 30
     for (const name of counts.keys()) seen.add(name);
   }
   const kinds = ["force-new-cluster", "take-over", "restore of 1", "restore of 3", "machine: takeover"];
-  expect([...seen]).toEqual(expect.arrayContaining([...kinds, "lost writes", "feed reset: restore"]));
+  expect([...seen]).toEqual(
+    expect.arrayContaining([...kinds, "lost writes", "refused: the clock is behind", "feed reset: restore"]),
+  );
 });
 
 test("members that an earlier restore of their snapshot has stopped keep their data", async () => {

@@ -3,7 +3,6 @@
 import { createNodeSecrets } from "@keelson/adapters/node";
 import { noCompression } from "@keelson/archive/testing";
 import { AppError, messageOf, must } from "@keelson/base";
-import { revisionAt } from "@keelson/etcd/internal";
 import type { Clock, RpcChannel, RpcClient } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { createStoreService, parseStoreConfig, type StoreConfig } from "@keelson/service-store";
@@ -33,6 +32,8 @@ import {
 } from "./site.ts";
 
 const clockErrorMsMax = 200;
+/** A clock that has lost its battery is decades behind. */
+const unsetClockErrorMs = 1_000_000_000_000;
 const walSegmentBytes = 16 * 1024;
 const token = "etcd-cluster";
 const calmNetwork = {
@@ -64,6 +65,8 @@ export class SimSite implements Site {
   readonly #machines = new Map(machineNumbers.map((number) => [number, new Machine()]));
   readonly #channels = new Map<number, RpcChannel>();
   readonly #snapshots = new Map<string, Uint8Array>();
+  /** By host. */
+  readonly #unsetClocks = new Set<string>();
   #processes = 0;
 
   constructor(context: SimContext<object>) {
@@ -155,6 +158,11 @@ export class SimSite implements Site {
     return { process, world, fail };
   }
 
+  setClock(machine: number, isRight: boolean): void {
+    if (isRight) this.#unsetClocks.delete(`m${machine}`);
+    else this.#unsetClocks.add(`m${machine}`);
+  }
+
   isRunning(machine: number): boolean {
     const { process, failure } = this.#machine(machine);
     return process?.alive === true && failure === undefined;
@@ -198,18 +206,16 @@ export class SimSite implements Site {
     const nowMs = process.clock.wallMs();
     const isDefault = bumpRevision === undefined;
     try {
-      const revision = await restoreBackup(world, `/${snapshot}`, {
+      await restoreBackup(world, `/${snapshot}`, {
         dataDir: `/m${machine}`,
         identity: this.identityOf(machine, cluster),
         changesClusterId: true,
         bumpRevision: bumpRevision ?? recoveryRevisionBump,
         markCompacted: bumpRevision !== 0,
-        clock: isDefault && cluster.length === 1 ? { nowMs } : undefined,
+        clock: isDefault ? { nowMs, isProvisional: cluster.length > 1 } : undefined,
         ...overrides,
       });
-      return isDefault && cluster.length > 1
-        ? { advisedBump: revisionAt(nowMs) - revision + recoveryRevisionBump }
-        : {};
+      return {};
     } catch (error) {
       return { failure: failureFrom(error) };
     } finally {
@@ -234,7 +240,7 @@ export class SimSite implements Site {
       prng: context.prng.fork(`process-${++this.#processes}`),
       host,
       number: this.#processes,
-      wallOffsetMs: () => clockErrorMs,
+      wallOffsetMs: () => clockErrorMs - (this.#unsetClocks.has(host) ? unsetClockErrorMs : 0),
       onUncaught: (_process, error) =>
         fail === undefined ? context.violation(failureFrom(error).message) : fail(error),
     });

@@ -21,11 +21,7 @@ export type RestoreRequest = {
   readonly bumpRevision?: number | undefined;
 };
 
-export type RestoreResult = {
-  readonly failure?: Failure;
-  /** The `--bump-revision` that the command suggests. */
-  readonly advisedBump?: number | undefined;
-};
+export type RestoreResult = { readonly failure?: Failure };
 
 export interface Site {
   readonly clock: Clock;
@@ -36,6 +32,8 @@ export interface Site {
   peerUrl(machine: number): string;
   channel(machine: number): RpcChannel;
   start(machine: number, launch: Launch, flag?: RecoveryFlag): void;
+  /** Sets a machine's clock far behind, or corrects it. Real processes share the host's clock, and lack this. */
+  setClock?(machine: number, isRight: boolean): void;
   /** True from `start` until `powerOff`, unless the member has ended itself. */
   isRunning(machine: number): boolean;
   /** Set if the member has ended itself since its last start. */

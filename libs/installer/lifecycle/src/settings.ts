@@ -111,6 +111,8 @@ export type Operation = {
   readonly forcesNewCluster?: boolean;
   /** The store member is a replica, and takes over when it starts. */
   readonly takesOver?: boolean;
+  /** The store member does either although the clock is behind its data. */
+  readonly ignoresClock?: boolean;
 };
 
 export function clusterIdOf({ id, storeToken }: Pick<ClusterSettings, "id" | "storeToken">): string {

@@ -19,6 +19,7 @@ import { writeDowngradeTarget } from "./downgrade-target.ts";
 import { etcdErrors, ok, refused } from "./errors.ts";
 import { granted, isDue, renewed } from "./lease-requests.ts";
 import { encodeLease } from "./lease-store.ts";
+import { adoptLineage } from "./new-history.ts";
 import { decodeProposal } from "./proposal.ts";
 import { revisionError } from "./range-request.ts";
 import { checkDeleteRange, checkLeaseGrant, checkPut, checkTxn } from "./request-checks.ts";
@@ -83,7 +84,9 @@ export function* applyEntry(
   const context = { state, term, cause, clusterTimeMs, reads: own !== false, meter: options.meter };
   const outcome =
     proposal === undefined ? refused(etcdErrors.malformedProposal) : yield* applyProposal(context, proposal);
-  return { result: new Applied(entry.index, outcome, store, before), clusterTimeMs };
+  // A lineage can move the revision, but makes none.
+  const revisionBefore = proposal?.lineage === undefined ? before : store.revision;
+  return { result: new Applied(entry.index, outcome, store, revisionBefore), clusterTimeMs };
 }
 
 function* applyProposal(context: Context, proposal: storepb.Proposal): Steps<Outcome<ApplyResponse>> {
@@ -109,7 +112,7 @@ function* applyProposal(context: Context, proposal: storepb.Proposal): Steps<Out
   if (proposal.downgrade !== undefined) return applyDowngrade(context, proposal.downgrade);
   if (proposal.withheld !== undefined) return ok({ op: "withheld", reason: proposal.withheld });
   if (proposal.openSession !== undefined) context.state.sessions.open(proposal.openSession, context.clusterTimeMs);
-  if (proposal.lineage !== undefined) context.state.lineage.set(proposal.lineage);
+  if (proposal.lineage !== undefined) adoptLineage(context.state, proposal.lineage);
   return ok({ op: "none" });
 }
 

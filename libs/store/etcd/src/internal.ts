@@ -5,5 +5,5 @@ export { type ImportEnd, readDatabaseSettings, StateImport } from "./database/st
 export { heldChunks, stateReplaced } from "./held-reads.ts";
 export { isCopy } from "./copy/copy-frames.ts";
 export { measureEventsInSteps } from "./watch-events.ts";
-export { clockWaitMs, type Rebirth, revisionAt } from "./new-history.ts";
+export { clockWaitMs, type Rebirth, recoveryRevision } from "./new-history.ts";
 export { decodeProposal } from "./proposal.ts";

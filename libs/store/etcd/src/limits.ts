@@ -48,6 +48,8 @@ export const clockRevisionsPerMs = 100;
 /** The clock is taken to be wrong if its revision is not this far above the data's, or is after the year 2178. */
 export const clockLeadMin = 10_000;
 export const clockRevisionMax = 500_000_000_000_000;
+/** The data may have been written on a machine whose clock was this much ahead. */
+export const clockSkewMsMax = 60_000;
 /** A recovery waits at most this long for a clock that is just behind the data. */
 export const clockWaitMsMax = 5_000;
 

@@ -6,9 +6,16 @@
 //   - The revision is not below the parent's, and with `markCompacted` no watch can resume from the old history.
 //   - The log position is (1, 1), and the state has no client sessions and no alarms: those were about the old members.
 //   - The leases are those that were loaded. Cluster time stands still until there is a leader, so none expires early.
-import { assert } from "@keelson/base";
+import { AppError, assert } from "@keelson/base";
 import type { storepb } from "@keelson/wire";
-import { clockEpochMs, clockLeadMin, clockRevisionMax, clockRevisionsPerMs, clockWaitMsMax } from "./limits.ts";
+import {
+  clockEpochMs,
+  clockLeadMin,
+  clockRevisionMax,
+  clockRevisionsPerMs,
+  clockSkewMsMax,
+  clockWaitMsMax,
+} from "./limits.ts";
 import { lineageOfChild } from "./lineage-store.ts";
 import { SessionTable } from "./sessions/session-table.ts";
 import type { StateInstance } from "./state-instance.ts";
@@ -24,11 +31,21 @@ export interface Rebirth {
   readonly markCompacted: boolean;
   /** Accepts a database whose keys do not have the hash that it states, such as one that was edited. */
   readonly skipHashCheck?: boolean;
-  /**
-   * Begins at `revisionAt(nowMs)`, unless that clock is behind the data or behind `lastKnownRevision`. All members must get
-   * the same time, so those that are restored separately cannot use it.
-   */
-  readonly clock?: { readonly nowMs: number; readonly lastKnownRevision?: number | undefined } | undefined;
+  /** Begins at `recoveryRevision`. All members must get the same time, unless it `isProvisional`. */
+  readonly clock?: RecoveryClock | undefined;
+}
+
+/** A reading of the clock, and what it must be ahead of. */
+export interface RecoveryClock {
+  readonly nowMs: number;
+  /** The highest revision that any store of this lineage is known to have issued. */
+  readonly lastKnownRevision?: number | undefined;
+  /** When the data were last written. */
+  readonly writtenMs?: number | undefined;
+  /** The operator accepts a clock that does not fit. */
+  readonly isIgnored?: boolean | undefined;
+  /** The reading is only checked. Members that are restored separately agree on another when they run: see `adoptLineage`. */
+  readonly isProvisional?: boolean | undefined;
 }
 
 /** The store that a new history continues. */
@@ -50,7 +67,10 @@ export function beginHistory(state: StateInstance, parent: ParentStore, rebirth:
     parentRevision: meta.revision,
     firstRevision,
   });
-  lineage.set(lineageOfChild(parent.lineage, { parentRevision: meta.revision, firstRevision, timelineEnds }));
+  const awaitsFirstRevision = rebirth.clock?.isProvisional === true;
+  lineage.set(
+    lineageOfChild(parent.lineage, { parentRevision: meta.revision, firstRevision, timelineEnds, awaitsFirstRevision }),
+  );
   store.load({
     ...meta,
     appliedIndex: restoredPosition.index,
@@ -61,6 +81,18 @@ export function beginHistory(state: StateInstance, parent: ParentStore, rebirth:
   assert(lineage.get().id === "", "a new history does not inherit its parent's ID");
   assert(new SessionTable(store).count === 0, "a new history has no client sessions");
   assert(alarms.all.length === 0, "a new history has no alarms");
+}
+
+/** Applies a proposal of a lineage. That of a store which awaits its first revision also carries that revision. */
+export function adoptLineage({ store, lineage }: StateInstance, proposed: storepb.Lineage): void {
+  if (!proposed.awaitsFirstRevision) return lineage.set(proposed);
+  const provisional = lineage.get();
+  if (!provisional.awaitsFirstRevision) return; // another member's proposal came first
+  const isMarkedCompacted = store.compactedRevision >= provisional.firstRevision;
+  const firstRevision = Math.max(proposed.firstRevision, store.revision + 1);
+  store.skipTo(firstRevision);
+  if (isMarkedCompacted) store.compact(firstRevision);
+  lineage.set({ ...proposed, firstRevision, awaitsFirstRevision: false });
 }
 
 /**
@@ -83,10 +115,29 @@ export function clockWaitMs(revision: number, nowMs: number): number {
   return waitMs > 0 && waitMs <= clockWaitMsMax ? waitMs : 0;
 }
 
-/** No bump is added to the clock's revision: a store that is ahead of the clock would be above the next recovery. */
+/**
+ * Returns the revision at which a recovery from data at `revision` begins. No bump is added to the clock's: a store that is
+ * ahead of the clock would be above the next recovery. Throws AppError `store.wrong-clock` unless the clock is ahead of the
+ * data or `isIgnored`; `bumpRevision` is what an ignored clock is replaced with.
+ */
+export function recoveryRevision(revision: number, clock: RecoveryClock, bumpRevision: number): number {
+  const { nowMs, lastKnownRevision = 0, writtenMs = 0, isIgnored = false } = clock;
+  const known = Math.max(revision, lastKnownRevision);
+  const ofClock = revisionAt(nowMs);
+  const isUsable = ofClock - known >= clockLeadMin && ofClock <= clockRevisionMax;
+  if (isUsable && (isIgnored || nowMs >= writtenMs - clockSkewMsMax)) return ofClock;
+  if (isIgnored) return revision + bumpRevision;
+  const dataMs = Math.max(writtenMs, clockEpochMs + known / clockRevisionsPerMs);
+  const why = ofClock > clockRevisionMax ? "far in the future" : `behind the data (${new Date(dataMs).toISOString()})`;
+  throw new AppError(
+    "store.wrong-clock",
+    `the clock (${new Date(nowMs).toISOString()}) is ${why}, so revisions and fencing tokens could fall: correct it. If it is right and an earlier one was ahead, add --ignore-clock`,
+  );
+}
+
 function firstRevisionOf(parentRevision: number, { bumpRevision, clock }: Rebirth): number {
   if (clock === undefined) return parentRevision + bumpRevision;
-  const revision = revisionAt(clock.nowMs);
-  const lead = revision - Math.max(parentRevision, clock.lastKnownRevision ?? 0);
-  return lead >= clockLeadMin && revision <= clockRevisionMax ? revision : parentRevision + bumpRevision;
+  const revision = recoveryRevision(parentRevision, clock, bumpRevision);
+  // The provisional revision must be the same on all members, and stay below the clock's.
+  return clock.isProvisional === true ? parentRevision + 1 : revision;
 }

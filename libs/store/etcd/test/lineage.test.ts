@@ -43,7 +43,14 @@ test("a restored store has no ID of its own yet, and names its ancestors", () =>
   harness.apply({ lineage: { ...lineage("parent"), ancestors: ["grandparent"] } });
   const child = restore(snapshotOf(harness.state));
   const ancestors = ["parent", "grandparent"];
-  expect(child.lineage).toEqual({ id: "", ancestors, parentRevision: 3, firstRevision: 103, timelineEnds: [] });
+  expect(child.lineage).toEqual({
+    id: "",
+    ancestors,
+    parentRevision: 3,
+    firstRevision: 103,
+    timelineEnds: [],
+    awaitsFirstRevision: false,
+  });
   expect(restore(snapshotOf(child)).lineage.ancestors).toEqual(ancestors);
 });
 

@@ -49,8 +49,36 @@ test.each([
   ["was never set", { nowMs: 0 }],
   ["is centuries ahead", { nowMs: Date.UTC(2300, 0) }],
   ["is behind the backup's location", { nowMs: noon, lastKnownRevision: revisionAt(noon + 1) }],
-])("a clock that %s is not used", (_, clock) => {
-  expect(recover(firstStore(), clock).revision).toBe(2 + bumpRevision);
+])("a clock that %s is refused, or replaced with a bump on request", (_, clock) => {
+  expect(() => recover(firstStore(), clock)).toThrow("--ignore-clock");
+  expect(() => recover(firstStore(), { ...clock, isProvisional: true })).toThrow("--ignore-clock");
+  expect(recover(firstStore(), { ...clock, isIgnored: true }).revision).toBe(2 + bumpRevision);
+});
+
+test("a clock is refused if it is behind an earlier recovery, or behind the data's last write", () => {
+  const child = recover(firstStore(), { nowMs: noon });
+  const behind = "is behind the data (2027-01-01T12:00:00.000Z)";
+  expect(() => recover(child, { nowMs: noon - 3_600_000 })).toThrow(behind);
+  expect(() => recover(firstStore(), { nowMs: noon - 3_600_000, writtenMs: noon })).toThrow(behind);
+});
+
+test("members that were restored at different times are equal, and the first proposal gives their revision", () => {
+  const members = [noon, noon + 60_000].map((nowMs) => recover(firstStore(), { nowMs, isProvisional: true }));
+  const proposals = [noon + 90_000, noon + 80_000].map((nowMs, i) => ({
+    index: i + 2,
+    term: 2,
+    payload: storepb.Proposal.encode({
+      lineage: { ...members[i]?.lineage, id: `${i}`, firstRevision: revisionAt(nowMs) },
+    }),
+  }));
+  for (const state of members) {
+    expect(state.applyBatch(proposals as never).map(({ madeRevision }) => madeRevision)).toEqual([false, false]);
+    const revision = revisionAt(noon + 90_000);
+    expect(state).toMatchObject({ revision, compactedRevision: revision, stateHash: members[0]?.stateHash });
+    expect(state.lineage).toMatchObject({ id: "0", firstRevision: revision, awaitsFirstRevision: false });
+    while (state.sweep(100));
+    expect(state.retainedRevision).toBe(revision);
+  }
 });
 
 test("a recovery waits for a clock that is just behind, and not for one that is wrong", () => {

@@ -20,7 +20,7 @@ import { incomingKeyring, keyringFileFlag, readObjects } from "../restored-keyri
 import { describePoint, momentFlags, skipHistoryFlag, withBackup } from "../with-backup.ts";
 import { isForMachine, machineRestoreFlags, machineRestoreHelp, restoreOnMachine } from "./machine/restore.ts";
 import { dataDirFlag } from "./running.ts";
-import { restoreMember, skipHashCheckFlag, usage } from "./snapshot.ts";
+import { ignoreClockFlag, restoreMember, skipHashCheckFlag, usage } from "./snapshot.ts";
 
 const flags = {
   ...dataDirFlag,
@@ -29,6 +29,7 @@ const flags = {
   ...momentFlags,
   ...skipHistoryFlag,
   ...skipHashCheckFlag,
+  ...ignoreClockFlag,
 } as const satisfies FlagSpec;
 
 export const restoreCommand: Command = {
@@ -62,7 +63,13 @@ ${machineRestoreHelp}`,
       await clearCluster(dataDir);
       const nowMs = Date.now();
       return restoreCluster(dataDir, async ({ peerUrl, ...member }) => {
-        revision = await restoreMember(backup, { ...member, advertisePeerUrls: [peerUrl], skipHashCheck, nowMs });
+        revision = await restoreMember(backup, {
+          ...member,
+          advertisePeerUrls: [peerUrl],
+          skipHashCheck,
+          nowMs,
+          ignoresClock: values["ignore-clock"],
+        });
         if (member.name === member.initialCluster.at(-1)?.name)
           await adoptKeys(dataDir, { keyring, memberDir: member.dataDir });
       });

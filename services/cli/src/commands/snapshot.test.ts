@@ -1,12 +1,12 @@
 // Proves where `store snapshot restore` puts a member, which revision and cluster ID it gives it, and what it warns of.
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { createHash } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createStoreState } from "@keelson/etcd";
 import { openLmdbStorage } from "@keelson/adapters/lmdb";
 import { MemoryStorage } from "@keelson/sim";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import type { CommandContext } from "../command.ts";
 import { restoreCommand } from "./restore.ts";
 import { snapshotRestoreCommand } from "./snapshot.ts";
@@ -53,19 +53,24 @@ test("a snapshot that is restored twice gives two stores, the later one above th
   expect(second.err).toBe("");
 });
 
-test("members that are restored separately agree, and are told of a bump that follows the clock", async () => {
+test("members that are restored separately agree, and leave their revision to their first start", async () => {
   const one = await restore("one", ofTwo);
   const other = await restore("other", ofTwo, "--name=other", "--initial-advertise-peer-urls=http://localhost:2381");
-  expect(other).toMatchObject({ revision: 1_000_000_001, clusterId: one.clusterId });
-  const [advised = ""] = /--bump-revision=\d+/.exec(one.err) ?? [];
-  expect((await restore("advised", ofTwo, advised)).revision).toBeGreaterThan(1e13);
+  expect(other).toMatchObject({ revision: 2, clusterId: one.clusterId, err: "" });
 });
 
-test("a repeated restore of several members gets another cluster ID from a new token, or from the advised bump", async () => {
+test("a repeated restore of several members gets another cluster ID from a new token", async () => {
   const first = await restore("repeated", ofTwo);
-  const [advised = ""] = /--bump-revision=\d+/.exec(first.err) ?? [];
   expect((await restore("new-token", ofTwo, "--initial-cluster-token=second")).clusterId).not.toBe(first.clusterId);
-  expect((await restore("new-bump", ofTwo, advised)).clusterId).not.toBe(first.clusterId);
+});
+
+test("a clock that is behind the snapshot is refused, unless it is ignored", async () => {
+  const tomorrow = new Date(Date.now() + 86_400_000);
+  utimesSync(snapshot, tomorrow, tomorrow);
+  onTestFinished(() => utimesSync(snapshot, new Date(), new Date()));
+  for (const flags of [[], [ofTwo]])
+    await expect(restore("behind", ...flags)).rejects.toMatchObject({ code: "store.wrong-clock" });
+  expect((await restore("behind", "--ignore-clock")).revision).toBeGreaterThan(1e13);
 });
 
 test("without a bump the revision stays, and the command says what clients risk", async () => {

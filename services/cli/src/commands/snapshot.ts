@@ -3,7 +3,7 @@
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { openLmdbStorage } from "@keelson/adapters/lmdb";
-import { createNodeClock, createNodeDisk, createNodeSecrets } from "@keelson/adapters/node";
+import { createNodeClock, createNodeDisk, createNodeSecrets, lastWrittenMs } from "@keelson/adapters/node";
 import { createNodeTelemetry } from "@keelson/adapters/telemetry";
 import { createZstd } from "@keelson/adapters/zstd";
 import {
@@ -15,7 +15,6 @@ import {
   restoredTagKeys,
 } from "@keelson/backup";
 import { AppError } from "@keelson/base";
-import { revisionAt } from "@keelson/etcd/internal";
 import { recoveryRevisionBump } from "@keelson/service-store/internal";
 import { firstIdentity, readBackupStatus, restoreBackup } from "@keelson/service-store/member";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
@@ -61,6 +60,15 @@ export const skipHashCheckFlag = {
   },
 } as const satisfies FlagSpec;
 
+/** Shared by every command that recovers a store. */
+export const ignoreClockFlag = {
+  "ignore-clock": {
+    kind: "bool",
+    default: false,
+    help: "go on although the clock is behind the data; fencing tokens of another recovery may then be repeated",
+  },
+} as const satisfies FlagSpec;
+
 const restoreFlags = {
   name: { kind: "string", default: "default", help: "name of the member" },
   "data-dir": {
@@ -84,13 +92,14 @@ const restoreFlags = {
     kind: "int",
     default: recoveryRevisionBump,
     min: 0,
-    help: "increase the revision by this amount; without this flag, a cluster of one takes its revision from the clock",
+    help: "increase the revision by this amount; without this flag, the store takes its first revision from the clock",
   },
   "mark-compacted": {
     kind: "bool",
     default: true,
     help: "mark earlier revisions as compacted, so that watchers relist",
   },
+  ...ignoreClockFlag,
   ...skipHashCheckFlag,
   ...backupSourceFlags,
   ...momentFlags,
@@ -129,6 +138,7 @@ ${flagsHelp(restoreFlags)}`,
       ...(parsed.given.has("bump-revision") && { bumpRevision: values["bump-revision"] }),
       markCompacted: values["mark-compacted"],
       skipHashCheck: values["skip-hash-check"],
+      ignoresClock: values["ignore-clock"],
     };
     for (const warning of risksOf(member)) context.err(`warning: ${warning}\n`);
     const file = onlyFile(parsed.positional);
@@ -140,8 +150,9 @@ ${flagsHelp(restoreFlags)}`,
       (await isArchiveFile(file));
     const revision = needsFetching
       ? await withBackup({ location, values, env: context.env }, (backup) => restoreFetched(backup, member, context))
-      : await restoreSnapshot(file, member, context);
-    context.out(`restored ${dataDir} at revision ${revision}\n`);
+      : await restoreMember(file, member);
+    const later = agreesAtStart(member) ? "; the members move to the clock's revision when most of them run" : "";
+    context.out(`restored ${dataDir} at revision ${revision}${later}\n`);
     return 0;
   },
 };
@@ -156,26 +167,15 @@ function risksOf({ bumpRevision, markCompacted }: NewMember): readonly string[] 
   return markCompacted === false ? [`without --mark-compacted, watchers do not list again. ${remedy}`] : [];
 }
 
-/** Members that are restored separately cannot each read the clock, but the operator can give them one reading. */
-async function restoreSnapshot(
-  source: string | FetchedSource,
-  member: NewMember,
-  context: CommandContext,
-): Promise<number> {
-  const revision = await restoreMember(source, member);
-  if (member.bumpRevision !== undefined || member.initialCluster.length === 1) return revision;
-  const bump = revisionAt(Date.now()) - (revision - recoveryRevisionBump);
-  if (bump > 0)
-    context.err(
-      `note: if this store was restored, forced or taken over before, a fixed bump can repeat revisions that clients have seen. In that case remove the restored directories, and restore every member with --bump-revision=${bump}\n`,
-    );
-  return revision;
+/** Members that are restored separately cannot each read the clock. If it cannot be trusted, they all add the same bump. */
+function agreesAtStart({ bumpRevision, initialCluster, nowMs, ignoresClock = false }: NewMember): boolean {
+  return bumpRevision === undefined && initialCluster.length > 1 && nowMs === undefined && !ignoresClock;
 }
 
 function restoreFetched(backup: FetchedSource, member: NewMember, context: CommandContext): Promise<number> {
   const { point, warnings } = backup;
   for (const warning of warnings) context.err(`warning: ${warning}\n`);
-  if (point === undefined) return restoreSnapshot(backup, member, context);
+  if (point === undefined) return restoreMember(backup, member);
   context.out(`restoring ${describePoint(point)}\n`);
   const withBump = (bumpRevision: number): NewMember => ({
     ...member,
@@ -194,7 +194,8 @@ function restoreFetched(backup: FetchedSource, member: NewMember, context: Comma
     context.err(
       `warning: this member joins the store of timeline ${late.timeline}, which was restored to the same moment with the same flags; to begin another store instead, give every member a new --initial-cluster-token\n`,
     );
-  return restoreMember(backup, withBump(member.bumpRevision ?? late?.bumpRevision ?? point.bumpRevision));
+  const bumped = withBump(member.bumpRevision ?? late?.bumpRevision ?? point.bumpRevision);
+  return restoreMember(backup, agreesAtStart(member) ? { ...member, token: bumped.token } : bumped);
 }
 
 export type NewMember = Parameters<typeof firstIdentity>[0] & {
@@ -202,10 +203,11 @@ export type NewMember = Parameters<typeof firstIdentity>[0] & {
   readonly walDir?: string | undefined;
   /** Set it if the token may be that of the old cluster. A continuous backup has `memberToken` instead. */
   readonly changesClusterId?: boolean;
-  /** Without it, a cluster of one member takes its revision from the clock. */
+  /** Without it, the store takes its first revision from the clock. */
   readonly bumpRevision?: number;
-  /** One reading of the clock for all members. With it, a cluster of several takes its revision from the clock too. */
+  /** One reading of the clock for all members. Without it, several agree on one when they start. */
   readonly nowMs?: number;
+  readonly ignoresClock?: boolean;
   readonly markCompacted?: boolean;
   readonly skipHashCheck?: boolean;
   /**
@@ -222,7 +224,8 @@ export async function restoreMember(source: string | FetchedSource, member: NewM
   const { dataDir, walDir, markCompacted = true, skipHashCheck = false } = member;
   const { bumpRevision = point?.bumpRevision ?? recoveryRevisionBump } = member;
   const membersAgree = member.initialCluster.length === 1 || member.nowMs !== undefined;
-  const usesClock = member.bumpRevision === undefined && membersAgree;
+  const isProvisional = agreesAtStart(member);
+  const usesClock = isProvisional || (member.bumpRevision === undefined && membersAgree);
   // Without a bump the result stands for the moment itself, as in an extracted snapshot, and gets no tag.
   const addedKeys = point !== undefined && bumpRevision > 0 && markCompacted ? restoredTagKeys(point) : [];
   const parent = point && member.stopsParent === true ? { ...point.parent, timelineEnds: [] } : point?.parent;
@@ -244,7 +247,13 @@ export async function restoreMember(source: string | FetchedSource, member: NewM
         identity: firstIdentity(member),
         changesClusterId: member.changesClusterId === true && point === undefined,
         clock: usesClock
-          ? { nowMs: member.nowMs ?? Date.now(), lastKnownRevision: point?.lastKnownRevision }
+          ? {
+              nowMs: member.nowMs ?? Date.now(),
+              lastKnownRevision: point?.lastKnownRevision,
+              writtenMs: writtenMsOf(source),
+              isIgnored: member.ignoresClock,
+              isProvisional,
+            }
           : undefined,
         bumpRevision,
         markCompacted,
@@ -258,6 +267,13 @@ export async function restoreMember(source: string | FetchedSource, member: NewM
   } finally {
     await telemetry.shutdown();
   }
+}
+
+/** A continuous backup has its last revision instead, since its times may be those of a clock that has jumped. */
+function writtenMsOf(source: string | FetchedSource): number | undefined {
+  if (typeof source === "string") return lastWrittenMs(source);
+  if (source.point !== undefined) return undefined;
+  return source.manifest === undefined ? lastWrittenMs(source.name) : Date.parse(source.manifest.createdAt);
 }
 
 /** Reads the whole file; throws AppError `backup.damaged` when it is truncated or corrupt. */

@@ -10,6 +10,7 @@ import { must, nextBackoffMs, toHex } from "@keelson/base";
 import { RpcError, type RpcRegistration, rpcStatus, unary } from "@keelson/ports";
 import type { PeerChannels } from "@keelson/replication";
 import { storepb } from "@keelson/wire";
+import { proposedFirstRevision } from "./first-revision.ts";
 import { lineageCompareMaxMs, lineageCompareMinMs, lineageIdRetryMs } from "./limits.ts";
 import type { StoreNode } from "./store-node.ts";
 
@@ -44,11 +45,14 @@ export function peerLineageService(started: () => StoreNode | undefined): RpcReg
   });
 }
 
-async function drawId({ state, barrier, proposer, options }: StoreNode): Promise<void> {
+async function drawId(node: StoreNode): Promise<void> {
+  const { state, barrier, proposer, options } = node;
   // A member that joins, or replays its log, must first learn the ID that the store has already.
   await barrier.wait();
-  if (state.lineage.id !== "") return;
-  await proposer.propose({ lineage: { ...state.lineage, id: toHex(options.entropy.bytes(idBytes)) } });
+  const { lineage } = state;
+  const firstRevision = lineage.awaitsFirstRevision ? proposedFirstRevision(node) : lineage.firstRevision;
+  if (lineage.id !== "" || firstRevision === undefined) return;
+  await proposer.propose({ lineage: { ...lineage, firstRevision, id: toHex(options.entropy.bytes(idBytes)) } });
 }
 
 /** Resolves with whether all members have the same ID. If they differ, it proposes one. */

@@ -13,7 +13,7 @@ import { Archive, archiveDirectory, type ArchiveOptions, segmentChunks } from "@
 import { relabelArchive } from "@keelson/archive/internal";
 import { must, toHex } from "@keelson/base";
 import type { StoreState } from "@keelson/etcd";
-import { clockWaitMs, revisionAt } from "@keelson/etcd/internal";
+import { clockWaitMs, recoveryRevision } from "@keelson/etcd/internal";
 import type { CommittedEntry } from "@keelson/replication";
 import { memberIdFrom, removeLog } from "@keelson/replication/internal";
 import type { StoreConfig } from "../config.ts";
@@ -37,6 +37,13 @@ export type Recovery = StoreWorld & {
   readonly peers: PeerAccess;
 };
 
+/** Call it while the member can still return to its store. Throws AppError `store.wrong-clock`. */
+export function requireClockAhead({ clock, config, lastWrittenMs }: Recovery, { revision }: StoreState): void {
+  const nowMs = clock.wallMs() + clockWaitMs(revision, clock.wallMs());
+  const reading = { nowMs, writtenMs: lastWrittenMs?.(config.dataDir), isIgnored: config.ignoresClock };
+  recoveryRevision(revision, reading, recoveryRevisionBump);
+}
+
 /** Steps 1 and 2. `entries` are those of the log that the new store keeps and `state` has yet to apply. */
 export async function prepareConversion(
   recovery: Recovery,
@@ -52,20 +59,16 @@ export async function prepareConversion(
 
 /** Step 3. Resolves with the new identity. */
 export async function convert(recovery: Recovery, state: StoreState): Promise<StoreIdentity> {
-  const { clock, disk, config, telemetry } = recovery;
+  const { clock, disk, config } = recovery;
   const { dataDir, walDir } = config;
   const next = soleMember(config, await readIdentity(disk, `${dataDir}/${nextIdentityFile}`));
   await new Promise<void>((resolve) => void clock.after(clockWaitMs(state.revision, clock.wallMs()), resolve));
   // A repeated attempt reads the clock again, because another member may have gone on in the meantime.
-  const nowMs = clock.wallMs();
+  const reading = { nowMs: clock.wallMs(), isIgnored: config.ignoresClock };
   await withBackup(recovery, `${dataDir}/${snapshotFile}`, (snapshot) =>
-    loadDatabase(state, snapshot, { bumpRevision: recoveryRevisionBump, markCompacted: true, clock: { nowMs } }),
+    loadDatabase(state, snapshot, { bumpRevision: recoveryRevisionBump, markCompacted: true, clock: reading }),
   );
   await state.flush();
-  if (state.revision !== revisionAt(nowMs))
-    telemetry.logger.log("warn", "the clock does not fit the data: revisions of another recovery may be repeated", {
-      now: new Date(nowMs).toISOString(),
-    });
   if (await disk.exists(`${dataDir}/${archiveDirectory}`)) await adoptHistory(recovery, next, state);
   await removeLog(disk, walDir);
   const walSegmentBytes = recovery.simulation?.raft.walSegmentBytes;

@@ -15,6 +15,7 @@ import {
   nextIdentityFile,
   prepareConversion,
   type Recovery,
+  requireClockAhead,
   snapshotFile,
 } from "./convert-member.ts";
 import { findSurvivors, notAlone } from "./survivors.ts";
@@ -26,7 +27,7 @@ const forcingFile = "force-new-cluster.begun";
 
 /**
  * Resolves with the identity to start with. Throws AppError `store.cannot-take-over`, `store.not-alone`, `store.no-data`,
- * and those of the disk.
+ * `store.wrong-clock` and those of the disk.
  */
 export async function recoverIfDue(recovery: Recovery): Promise<StoreIdentity> {
   const { config, identity, telemetry } = recovery;
@@ -98,6 +99,7 @@ async function entriesToTakeOver(recovery: Recovery, state: StoreState): Promise
   }
   if (urls.length > 0)
     telemetry.logger.log("warn", "members of the old store still run, and may have later writes; stop them", { urls });
+  requireClockAhead(recovery, state);
   return committed;
 }
 
@@ -126,6 +128,7 @@ async function entriesToForce(recovery: Recovery, state: StoreState): Promise<re
     throw new AppError("store.not-alone", `--force-new-cluster: ${alreadyRecovered(successorUrl)}`);
   const [url] = urls;
   if (url !== undefined) throw notAlone(url);
+  requireClockAhead(recovery, state);
   await writeFile(recovery, forcingFile, "");
   return committed;
 }

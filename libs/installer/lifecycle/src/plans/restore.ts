@@ -19,7 +19,7 @@ export type RestoreSource = {
   /** Applies `--extra-args` and `--remove-extra-args`. It throws an AppError for a flag that cannot be removed. */
   readonly change?: ((settings: MachineSettings) => MachineSettings) | undefined;
 } & (
-  | { readonly kind: "own-data"; readonly isTakeover?: boolean }
+  | { readonly kind: "own-data"; readonly isTakeover?: boolean; readonly ignoresClock?: boolean }
   | {
       readonly kind: "backup";
       /** What a backup with the cluster's keys says of its cluster. */
@@ -68,6 +68,7 @@ export function planRestore(facts: RestoreFacts): Plan | Rejection {
     checkpoint,
     ...(previous && { previous }),
     ...(takesOver && { takesOver }),
+    ...(source.kind === "own-data" && source.ignoresClock === true && { ignoresClock: true }),
   };
   const stage: Step = { kind: "stage-store", from: source.kind, settings };
   return {

@@ -24,6 +24,7 @@ export function maintenanceProcesses(specs: readonly ProcessSpec[], settings: Ma
       "listen-peer-urls": peerUrl(loopback),
       "force-new-cluster": String(settings.operation?.forcesNewCluster === true),
       ...(settings.operation?.takesOver === true && { "take-over": "true" }),
+      ...(settings.operation?.ignoresClock === true && { "ignore-clock": "true" }),
     },
     apiserver: {
       "bind-address": loopback,

@@ -5,7 +5,14 @@ import { dirname, join } from "node:path";
 import { lockDirectory } from "@keelson/adapters/node";
 import { resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { addToKeyringFile, emptyKeyring, type Keyring, keyringFileName, mergeKeyrings, readKeyring } from "@keelson/components/encryption";
+import {
+  addToKeyringFile,
+  emptyKeyring,
+  type Keyring,
+  keyringFileName,
+  mergeKeyrings,
+  readKeyring,
+} from "@keelson/components/encryption";
 import {
   clusterIdOf,
   type ClusterSettings,
@@ -25,7 +32,7 @@ import type { FileContents } from "../flag-files/find-files.ts";
 import { type Finding, judge } from "../host/preflight.ts";
 import { type JoinLines, joinLines, publishJoinObjects } from "../init/init-cluster.ts";
 import { checkExtraArgs } from "../lifecycle/check-extra-args.ts";
-import { checkpointFolder, installWithCheckpoint } from "../lifecycle/checkpoint.ts";
+import { checkpointFolder, installWithCheckpoint, stagedStore } from "../lifecycle/checkpoint.ts";
 import { type ClusterKeys, credentialsFromKeys, installKeys } from "../lifecycle/credentials.ts";
 import { lifecyclePorts } from "../lifecycle/lifecycle-ports.ts";
 import { type ClusterTrust, ownClusterTrust } from "../lifecycle/survey.ts";
@@ -94,28 +101,28 @@ export function restoreMachine(
   return run(files, "backup", { ...options, unpack });
 }
 
+export type OwnDataOptions = Pick<RestoreOptions, "say" | "change" | "ignored"> & {
+  /** The store goes on although the clock is behind its data. */
+  readonly ignoresClock?: boolean;
+  /** Gets a copy of the stopped member's directory, and throws to roll the command back. */
+  readonly checkOwnData?: (dataDir: string) => Promise<void>;
+};
+
 /** The other control planes are lost: this one goes on with its own data. */
-export function goOnAlone(
-  files: MachineFiles,
-  say?: (text: string) => void,
-  change?: RestoreOptions["change"],
-  ignored: readonly string[] = [],
-): Promise<Restored> {
-  return run(files, "own-data", { ...(say && { say }), change, ignored });
+export function goOnAlone(files: MachineFiles, options: OwnDataOptions): Promise<Restored> {
+  return run(files, "own-data", options);
 }
 
 /** The control planes are lost: this standby becomes the only one. Throws AppError `machine.not-alone` while one runs. */
-export function takeOver(
-  files: MachineFiles,
-  options: Pick<RestoreOptions, "say" | "change" | "ignored">,
-): Promise<Restored> {
+export function takeOver(files: MachineFiles, options: OwnDataOptions): Promise<Restored> {
   return run(files, "own-data", { ...options, isTakeover: true });
 }
 
-type Inputs = RestoreOptions & {
-  readonly isTakeover?: boolean;
-  readonly unpack?: (member: MemberToRestore) => Promise<void>;
-};
+type Inputs = RestoreOptions &
+  OwnDataOptions & {
+    readonly isTakeover?: boolean;
+    readonly unpack?: (member: MemberToRestore) => Promise<void>;
+  };
 
 async function run(files: MachineFiles, kind: RestoreSource["kind"], inputs: Inputs): Promise<Restored> {
   const {
@@ -184,15 +191,20 @@ async function run(files: MachineFiles, kind: RestoreSource["kind"], inputs: Inp
   };
   const perform = async (step: Step): Promise<void> => {
     await ports.perform(step);
+    if (step.kind === "stage-store") await inputs.checkOwnData?.(stagedStore(files));
     if (step.kind === "checkpoint" && previous !== undefined) await claimCheckpoint(files, previous, step.name);
   };
-  await restore({ ...ports, perform, ...(isTakeover && { preflight: checkBeforeTakeover }) }, {
-    kind,
-    origin: origin && { ...origin, ...ofBackup },
-    machine,
-    change,
-    isTakeover,
-  });
+  await restore(
+    { ...ports, perform, ...(isTakeover && { preflight: checkBeforeTakeover }) },
+    {
+      kind,
+      origin: origin && { ...origin, ...ofBackup },
+      machine,
+      change,
+      ignoresClock: inputs.ignoresClock === true,
+      isTakeover,
+    },
+  );
   const settings = loadSettings(files.settings);
   const before = checkpointFolder(files, `before-${settings.cluster.storeToken}`);
   if (previous === undefined) rmSync(before, { recursive: true, force: true });

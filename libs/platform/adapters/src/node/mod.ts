@@ -4,6 +4,7 @@ export { describeBuild, sourceRevision } from "./build.ts";
 export { createNodeClock } from "./clock.ts";
 export { createNodeConnections } from "./connections.ts";
 export { createNodeDatagrams } from "./datagrams.ts";
+export { lastWrittenMs } from "./last-written.ts";
 export { lockDirectory } from "./directory-lock.ts";
 export { requireFreeSpace } from "./free-space.ts";
 export { createNodeDisk } from "./disk.ts";

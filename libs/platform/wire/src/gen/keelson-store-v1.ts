@@ -3122,6 +3122,7 @@ export type Lineage = {
   readonly parentRevision: number;
   readonly firstRevision: number;
   readonly timelineEnds: readonly TimelineEnd[];
+  readonly awaitsFirstRevision: boolean;
 };
 
 export const Lineage = {
@@ -3155,6 +3156,10 @@ export const Lineage = {
       };
       }
     }
+    if (m.awaitsFirstRevision === true) {
+      w.uint32(48);
+      w.bool(m.awaitsFirstRevision);
+    }
   },
   encode(message: Init<Lineage>): Uint8Array {
     const w = new ByteWriter();
@@ -3167,6 +3172,7 @@ export const Lineage = {
     let parentRevision: number = 0;
     let firstRevision: number = 0;
     let timelineEnds: TimelineEnd[] = [];
+    let awaitsFirstRevision: boolean = false;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -3190,11 +3196,15 @@ export const Lineage = {
           timelineEnds.push(TimelineEnd.read(r.nested()));
           break;
         }
+        case 48: {
+          awaitsFirstRevision = r.bool();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { id, ancestors, parentRevision, firstRevision, timelineEnds };
+    return { id, ancestors, parentRevision, firstRevision, timelineEnds, awaitsFirstRevision };
   },
   decode(bytes: Uint8Array): Lineage {
     return Lineage.read(new ByteReader(bytes));

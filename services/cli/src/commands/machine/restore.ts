@@ -1,13 +1,18 @@
 // `keelson restore` on a machine: from a backup, or from the machine's own data when the other control planes are lost.
 import { existsSync } from "node:fs";
-import { resolve } from "node:path";
+import { join, resolve } from "node:path";
+import { openLmdbStorage } from "@keelson/adapters/lmdb";
+import { lastWrittenMs } from "@keelson/adapters/node";
 import { backupSourceFlags, type FetchedSource } from "@keelson/backup";
 import { AppError } from "@keelson/base";
+import { createStoreState } from "@keelson/etcd";
+import { clockWaitMs, recoveryRevision } from "@keelson/etcd/internal";
 import {
   type BackupOrigin,
   findSettings,
   goOnAlone,
   machineFiles,
+  type MachineFiles,
   machineOf,
   type MachineSettings,
   newMachineFlags,
@@ -17,13 +22,14 @@ import {
   withExtraArgs,
 } from "@keelson/machine";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
+import { recoveryRevisionBump } from "@keelson/service-store/internal";
 import { layoutOf, usualDataDir } from "@keelson/supervisor";
 import type { CommandContext } from "../../command.ts";
 import { printable } from "../../history/output.ts";
 import { withPreviousStoreEncrypted } from "../../previous-store.ts";
 import { incomingKeyring, keyringFileFlag, readObjects } from "../../restored-keyring.ts";
 import { describePoint, momentFlags, skipHistoryFlag, withBackup } from "../../with-backup.ts";
-import { restoreMember, skipHashCheckFlag } from "../snapshot.ts";
+import { ignoreClockFlag, restoreMember, skipHashCheckFlag } from "../snapshot.ts";
 
 export const machineRestoreFlags = {
   ...newMachineFlags,
@@ -33,6 +39,7 @@ export const machineRestoreFlags = {
   ...momentFlags,
   ...skipHistoryFlag,
   ...skipHashCheckFlag,
+  ...ignoreClockFlag,
   "force-new-cluster": {
     kind: "bool",
     default: false,
@@ -59,7 +66,12 @@ export async function restoreOnMachine(argv: readonly string[], context: Command
   const parsed = parseFlags(machineRestoreFlags, { argv, env: context.env });
   if (!parsed.ok) throw new AppError("cli.usage", parsed.problems.join("; "));
   const { values, given } = parsed;
-  const { root, "force-new-cluster": isForced, "skip-hash-check": skipHashCheck } = values;
+  const {
+    root,
+    "force-new-cluster": isForced,
+    "skip-hash-check": skipHashCheck,
+    "ignore-clock": ignoresClock,
+  } = values;
   const [location, ...more] = parsed.positional;
   if (more.length > 0 || (location === undefined) !== isForced)
     throw new AppError("cli.usage", isForced ? "--force-new-cluster takes no backup" : "specify one backup");
@@ -88,7 +100,13 @@ export async function restoreOnMachine(argv: readonly string[], context: Command
     return restoreMachine(
       files,
       async ({ peerUrl, ...member }) => {
-        await restoreMember(backup, { ...member, advertisePeerUrls: [peerUrl], skipHashCheck, stopsParent: true });
+        await restoreMember(backup, {
+          ...member,
+          advertisePeerUrls: [peerUrl],
+          skipHashCheck,
+          ignoresClock,
+          stopsParent: true,
+        });
       },
       {
         origin,
@@ -103,12 +121,33 @@ export async function restoreOnMachine(argv: readonly string[], context: Command
   };
   const restoring =
     location === undefined
-      ? goOnAlone(files, say, change, values["ignore-preflight-errors"])
+      ? goOnAlone(files, {
+          say,
+          change,
+          ignored: values["ignore-preflight-errors"],
+          ...clockCheck(files, ignoresClock),
+        })
       : withBackup({ location, values, env: context.env }, fromBackup);
   const restored = await withPreviousStoreEncrypted(files, await restoring);
   for (const warning of restored.warnings) context.err(`warning: ${warning}\n`);
   context.out(values.json ? `${JSON.stringify(restored, null, 2)}\n` : restoreSummary(restored));
   return 0;
+}
+
+/** The store would refuse a wrong clock too, but only the timeout of its start would show that. */
+export function clockCheck(files: MachineFiles, ignoresClock: boolean): Parameters<typeof goOnAlone>[1] {
+  const checkOwnData = async (dataDir: string): Promise<void> => {
+    const storage = openLmdbStorage({ directory: join(dataDir, "data") });
+    try {
+      const { revision } = createStoreState({ storage });
+      const nowMs = Date.now() + clockWaitMs(revision, Date.now());
+      const writtenMs = lastWrittenMs(files.layout.data("store"));
+      recoveryRevision(revision, { nowMs, writtenMs, isIgnored: ignoresClock }, recoveryRevisionBump);
+    } finally {
+      await storage.close();
+    }
+  };
+  return { ignoresClock, checkOwnData };
 }
 
 export function restoreSummary({ join: joinLines, before, leftToDo }: Restored): string {

@@ -9,13 +9,15 @@ import type { Command } from "../../command.ts";
 import { printable } from "../../history/output.ts";
 import { withPreviousStoreEncrypted } from "../../previous-store.ts";
 import { lagText } from "../../render.ts";
-import { restoreSummary } from "./restore.ts";
+import { ignoreClockFlag } from "../snapshot.ts";
+import { clockCheck, restoreSummary } from "./restore.ts";
 
 const flags = {
   root: newMachineFlags.root,
   "extra-args": newMachineFlags["extra-args"],
   "remove-extra-args": reconfigureFlags["remove-extra-args"],
   "ignore-preflight-errors": newMachineFlags["ignore-preflight-errors"],
+  ...ignoreClockFlag,
   "dry-run": { kind: "bool", default: false, help: "check whether this standby could take over, and change nothing" },
   json: { kind: "bool", default: false, help: "print one JSON object instead of text" },
 } as const satisfies FlagSpec;
@@ -57,7 +59,10 @@ ${flagsHelp(flags)}`,
     const completeAt = progress && new Date(progress.completeAtMs).toISOString();
     if (progress !== undefined)
       say(`this standby has every write from before ${completeAt}, ${lagText(Date.now() - progress.completeAtMs)} ago`);
-    const restored = await withPreviousStoreEncrypted(files, await takeOver(files, { say, change, ignored }));
+    const restored = await withPreviousStoreEncrypted(
+      files,
+      await takeOver(files, { say, change, ignored, ...clockCheck(files, values["ignore-clock"]) }),
+    );
     for (const warning of restored.warnings) context.err(`warning: ${warning}\n`);
     context.out(values.json ? `${JSON.stringify({ ...restored, completeAt }, null, 2)}\n` : restoreSummary(restored));
     return 0;
