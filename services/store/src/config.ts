@@ -17,6 +17,7 @@ import type { WebRules } from "./gateway/web-guard.ts";
 import type { ArchiveSettings } from "./member/archive/parts.ts";
 import type { AutoCompactionPolicy } from "./member/auto-compaction.ts";
 import { type TlsConfig, tlsConfig } from "./tls-config.ts";
+import { reportUnknownVariables } from "./unknown-settings.ts";
 import { parseUrls } from "./urls.ts";
 
 export type AuthTokenConfig =
@@ -129,6 +130,7 @@ export function parseStoreConfig(
   const variables = Object.fromEntries(Object.entries(env).filter(([, value]) => value !== ""));
   const path = configFileOf(argv, variables);
   const file = path === undefined ? {} : readConfigFile(path, loadFile, { flags: allFlags, ...findings });
+  reportUnknownVariables(variables, { flags: allFlags, ...findings });
   const sources = { argv: withoutObsoleteFlags(argv, warnings), env: variables, envPrefix: "ETCD", file };
   const parsed = parseFlags(allFlags, sources);
   if (!parsed.ok) return { ok: false, problems: [...problems, ...parsed.problems] };
