@@ -5,6 +5,8 @@ import { ApiError, type ApiTransport, type Query, withQuery } from "@keelson/con
 export type Page<Item> = {
   readonly metadata: Readonly<Record<"resourceVersion" | "continue", string>>;
   readonly items: readonly Item[];
+  /** Set if changes are withheld from the caller. */
+  readonly warning?: string;
 };
 
 /** The `details.kind` of a 503 from a server that is building its index. It has waited already, and changed nothing. */
@@ -51,10 +53,14 @@ export class HistoryClient {
 
   /** The items of all pages. `since` and `until` must be revisions, so that the pages belong together. */
   async *items<Item>(resource: string, query: Query): AsyncGenerator<Item, void> {
+    for await (const { items } of this.pages<Item>(resource, query)) yield* items;
+  }
+
+  async *pages<Item>(resource: string, query: Query): AsyncGenerator<Page<Item>, void> {
     let token = "";
     do {
       const page = await this.get<Page<Item>>(resource, { ...query, continue: token });
-      yield* page.items;
+      yield page;
       token = page.metadata.continue;
     } while (token !== "");
   }

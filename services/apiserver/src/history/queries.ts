@@ -102,12 +102,21 @@ async function diagnose(request: HistoryRequest): Promise<object> {
 
 async function getRevision(request: HistoryRequest): Promise<object> {
   const { index } = request.reader;
-  const revision = await request.revision(request.context.info.name, { isStart: request.flag("start") });
+  const named = await request.revision(request.context.info.name, { isStart: request.flag("start") });
+  const revision = Math.max(named, request.flag("all") ? await firstWholeRevision(request) : 0);
   const { recording } = request;
   // The history of a recording begins with a state, which may not have changed yet.
   const oldest = { revision: index.compacted + (recording && index.isWhole ? 0 : 1), atMs: index.oldestTimeMs };
   const atMs = index.backward(revision).next().value?.timeMs;
   return { revision, atMs, oldest, latest: index.revision, gaps: recording?.gaps };
+}
+
+/** The revision from which on nothing of the request's kind or object is withheld; 0 if none is known. */
+async function firstWholeRevision(request: HistoryRequest): Promise<number> {
+  const { object } = await request.scope();
+  if (object === undefined) throw badParameter("all needs an object");
+  const since = await request.reader.readableSince(object);
+  return since === Infinity ? 0 : Math.min(since, request.reader.index.revision);
 }
 
 async function listDiffs(request: HistoryRequest): Promise<object> {

@@ -17,7 +17,7 @@ export function withoutGaps(
   let certain = held;
   for (const { fromMs, untilMs } of status.gaps.filter(isRelevant)) {
     const last = untilMs === undefined ? Infinity : (index.revisionAt(untilMs + recordingGapSettleMs) ?? 0);
-    const gap = { from: index.revisionAt(fromMs - 1) ?? index.compacted, until: last };
+    const gap = { from: index.revisionAt(fromMs) ?? index.compacted, until: last };
     if (!held.covers(gap)) certain = certain.without(gap);
   }
   return certain;

@@ -9,7 +9,11 @@ import { commandKeyOf, resolveWhen } from "./clock.ts";
 /** The changes of one command, oldest first. */
 export type Entry = { readonly changes: readonly [Change, ...Change[]]; readonly mayUndo: boolean };
 
-export type Feed = { readonly entries: readonly Entry[]; readonly hasMore: boolean };
+export type Feed = {
+  readonly entries: readonly Entry[];
+  readonly hasMore: boolean;
+  readonly warning?: string | undefined;
+};
 
 type FeedParameters = Scope & {
   readonly target: Target | undefined;
@@ -27,24 +31,21 @@ export const changes: Operation<FeedParameters, Feed> = (
   const limit = Math.min(wanted, changesMax);
   const scope = target === undefined ? { namespace } : historyScope(target);
   let [known, since]: [readonly Change[], number | undefined] = [[], undefined];
+  let warning: string | undefined;
   return poll(context, { at, intervalMs: 1_000 }, async () => {
     const until = at ?? (await resolveWhen(user.api, "now")).revision;
     const fresh: Change[] = [];
-    for await (const one of user.api.history.items<Change>("changes", {
-      ...scope,
-      by,
-      all: isAll,
-      since,
-      until,
-      limit,
-    }))
-      if (fresh.push(one) > limit) break;
+    const query = { ...scope, by, all: isAll, since, until, limit };
+    for await (const page of user.api.history.pages<Change>("changes", query)) {
+      warning ??= page.warning;
+      if (fresh.push(...page.items) > limit) break;
+    }
     [known, since] = [[...fresh, ...known].slice(0, limit + 1), until];
     const entries = commandsOf(known.slice(0, limit)).map(async (group) => ({
       changes: group,
       mayUndo: await mayUndo(user, group[0]),
     }));
-    return { entries: await Promise.all(entries), hasMore: known.length > limit && limit < changesMax };
+    return { entries: await Promise.all(entries), hasMore: known.length > limit && limit < changesMax, warning };
   });
 };
 

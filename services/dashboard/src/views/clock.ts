@@ -1,4 +1,5 @@
 // What the time slider shows: how far the history goes back, the viewed moment, and people's changes.
+import type { Query } from "@keelson/control";
 import { type Change, describeGap, type Gap } from "@keelson/history";
 import type { Api } from "../cluster/api.ts";
 import { latestItems } from "../cluster/latest-items.ts";
@@ -36,8 +37,8 @@ type Resolved = Partial<Moment> & {
 const marksMax = 200;
 
 /** WHEN is a revision, a time, a time ago or a tag. */
-export function resolveWhen(api: Api, when: string | number, { start = false } = {}): Promise<Resolved> {
-  return api.history.get<Resolved>(`revisions/${encodeURIComponent(when)}`, { start });
+export function resolveWhen(api: Api, when: string | number, query: Query = {}): Promise<Resolved> {
+  return api.history.get<Resolved>(`revisions/${encodeURIComponent(when)}`, query);
 }
 
 /** The time of a revision; for the present, now. */

@@ -34,9 +34,16 @@ export const timeline: Operation<Parameters, Timeline> = async (context, { at, s
     return id === target?.resource || (shown.has(id) && isInScope);
   });
   const { oldest } = await resolveWhen(api, "now");
-  const fromMs = Math.max(oldest.atMs, (await timeOf(user, at)) - spanMs);
+  let fromMs = Math.max(oldest.atMs, (await timeOf(user, at)) - spanMs);
   let since =
     fromMs === oldest.atMs ? oldest.revision : (await resolveWhen(api, new Date(fromMs).toISOString())).revision;
+  // It begins no earlier than the user's permissions.
+  const starts = kinds.map(({ id }) => resolveWhen(api, since, { all: true, object: id, namespace }));
+  for (const { revision, atMs = 0 } of await Promise.all(starts)) {
+    if (revision <= since || revision > (at ?? Infinity)) continue;
+    since = revision;
+    fromMs = Math.max(fromMs, atMs);
+  }
   const lanes = new Lanes(kinds);
   let [isTruncated, read] = [false, 0];
   for (const kind of kinds) {
@@ -44,6 +51,10 @@ export const timeline: Operation<Parameters, Timeline> = async (context, { at, s
     for (const object of objects) lanes.update(kind.id, object, { atMs: fromMs, revision: since });
     isTruncated ||= hasMore;
   }
+  const noteWithheld = (error: unknown): void => {
+    if (!hasStatus(error, 403)) throw error;
+    isTruncated = true;
+  };
   await poll(context, { at, intervalMs: 2_000 }, async () => {
     const range = { namespace, since, until: at ?? (await resolveWhen(api, "now")).revision };
     const recordsOf = async ({ id }: KindInfo): Promise<void> => {
@@ -58,7 +69,7 @@ export const timeline: Operation<Parameters, Timeline> = async (context, { at, s
         else lanes.remove({ resource: resourceName(ref), namespace: ref.namespace, name: ref.name }, moment);
       }
     };
-    if (read <= timelineRecordsMax) await Promise.all(kinds.map(recordsOf));
+    if (read <= timelineRecordsMax) await Promise.all(kinds.map((kind) => recordsOf(kind).catch(noteWithheld)));
     const [changes, events] = await Promise.all([
       latestItems<Change>(api, "changes", { ...range, limit: marksMax }),
       latestItems<PastEvent>(api, "events", { ...range, limit: marksMax }),

@@ -69,8 +69,11 @@ export function Loaded<Result>({
 }): ReactNode {
   const { result, failure, isStale } = from;
   if (result === undefined) return failure === undefined ? <Placeholder /> : <Failed failure={failure} />;
+  // An answer of the history has one if versions are withheld from the user.
+  const warning = (result as { readonly warning?: string } | null)?.warning;
   return (
     <div className="loaded" aria-busy={isStale}>
+      {warning !== undefined && <Notice tone="pending">{capitalized(warning)}</Notice>}
       {failure !== undefined && <Notice tone="pending">This may be out of date: {failure.message}</Notice>}
       {children(result)}
     </div>

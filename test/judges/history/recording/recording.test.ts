@@ -347,13 +347,52 @@ test("with rights in one namespace, what it cannot read is not called missing; 4
   expect(JSON.stringify(waits)).not.toContain("secret/unseen");
 });
 
+/** A line to the cluster on which the token `ada` or `bob` is that user. */
+function withTokens(cluster: Parameters<typeof handlerOf>[0]): DirectHttp {
+  return new DirectHttp(({ headers: { authorization = "", ...headers }, ...request }, response) => {
+    const commonName = authorization.replace("Bearer ", "");
+    const clientCertificate = ["ada", "bob"].includes(commonName) ? { commonName, organizations: [] } : undefined;
+    return handlerOf(cluster)({ ...request, headers, clientCertificate }, response);
+  }, cluster.server.world.clock);
+}
+
+test("a viewer reads no version from before their permission, also if a gap hides which came first", async () => {
+  const { clock, cluster, recording, narrow, finish, send, changes, grant, start } = await createWorld();
+  recording.http.intercept = (request) => (request.target.includes("/rbac.") ? undefined : narrow(request));
+  const sharedWith = transportTo(withTokens(cluster), clock);
+  const set = (name: string, x: string) => send("PATCH", `${maps}/${name}`, { data: { x } });
+  const valuesFor = async (token: string): Promise<string> => {
+    await clock.advance(15_000);
+    const query = { object: "configmaps", patch: true, reverse: true };
+    const all = await finish(Array.fromAsync(recording.history(token).items<Change>("changes", query)));
+    return all.map(({ before, after }) => [before, after].map((one) => textAt(one, "data", "x")).join(">")).join(" ");
+  };
+  await send("POST", maps, { metadata: { name: "a" }, data: { x: "1" } });
+  await start({ sharedWith });
+  await set("a", "2");
+  await grant("ada", "view");
+  await set("a", "3");
+  expect(await valuesFor("ada")).toBe("2>3");
+  await recording.stop();
+  await set("a", "4");
+  await grant("bob", "view");
+  await start({ sharedWith });
+  await changes();
+  await clock.advance(10_000);
+  await set("a", "5");
+  expect(await valuesFor("ada")).toBe("2>3 3>4 4>5");
+  expect(await valuesFor("bob")).toBe("4>5");
+  await send("POST", bindings, {
+    metadata: { name: "past" },
+    roleRef: { kind: "ClusterRole", name: "cluster-admin" },
+    subjects: [{ kind: "User", name: "bob" }],
+  });
+  expect(await valuesFor("bob")).toBe("1>2 2>3 3>4 4>5");
+});
+
 test("a viewer reads what the cluster allows them now, and nothing while it cannot be asked", async () => {
   const { clock, cluster, send, log, grant, start } = await createWorld();
-  const byToken = new DirectHttp(({ headers: { authorization = "", ...headers }, ...request }, response) => {
-    const commonName = authorization.replace("Bearer ", "");
-    const clientCertificate = commonName === "ada" ? { commonName, organizations: [] } : undefined;
-    return handlerOf(cluster)({ ...request, headers, clientCertificate }, response);
-  }, clock);
+  const byToken = withTokens(cluster);
   await grant("ada", "view");
   await start({ sharedWith: transportTo(byToken, clock) });
   await send("POST", maps, { metadata: { name: "ours" }, data: { x: "1" } });

@@ -32,6 +32,9 @@ export const commonDimensions: readonly string[] = [
   ],
   ...["objects deleted", "objects created again", "rules on a name", "rules on a subresource"],
   ...["changes that were due and delivered", "log lines that were due and delivered"],
+  ...["changes that were withheld", "exact lists that were due", "exact lists that were withheld"],
+  ...["clients that must list again", "secrets followed across a change", "logs of deleted pods that were due"],
+  ...["ServiceAccounts replaced", "aggregated roles", "roles changed", "subjects changed"],
 ];
 
 /** A series of this many runs must reach all dimensions. */
@@ -47,7 +50,10 @@ export const allDimensions: readonly string[] = [
   ...telling.map((field) => `answers with ${field}`),
   ...["operator", "flux", "helm"].map((program) => `writes by ${program}`),
   ...["compactions", "answers with status 410", "earlier namespaces read with a cluster-wide right"],
-  ...["User", "Group"].flatMap((kind) =>
+  ...["list changes", "list diffs", "list blames", "list states", "list records", "list undoplans", "watch feed"].map(
+    (route) => `${route}: answers that say what is withheld`,
+  ),
+  ...["User", "Group", "ServiceAccount"].flatMap((kind) =>
     ["one namespace", "all namespaces"].map((where) => `bindings of a ${kind} in ${where}`),
   ),
 ];

@@ -12,10 +12,11 @@ import { Dashboard, dashboardParameters, type OperationName } from "./dashboard.
 import type { GroundTruth } from "./ground-truth.ts";
 import { isOfType, markersIn } from "./markers.ts";
 import { filterAsync, Oracle } from "./oracle.ts";
-import type { Choices } from "./requests.ts";
+import { faultOfPastRead } from "./ordinary-past.ts";
+import type { Choices, PastRequest } from "./requests.ts";
 import { isSubset, union, without } from "./sets.ts";
 import { observed, onlyRevisions } from "./sources.ts";
-import type { Caller, World } from "./world.ts";
+import type { Caller, Trace, World } from "./world.ts";
 
 /** Parts of answers that take an elaborate history to produce. */
 export const telling = [
@@ -92,6 +93,7 @@ export class Inspector {
         request.path,
         `${real.reads.length} reads`,
       );
+    await this.#checkWholeness(route, request, real);
     if (real.reads.includes(Infinity))
       throw this.#violation(`${route} reads a range without a limit`, request.path, "");
     if (real.reads.length > 1)
@@ -105,32 +107,57 @@ export class Inspector {
     const answer = await this.#send(request);
     if (answer.code >= 500) throw this.#violation(`${route} fails`, sent, answer.text());
     const { tagAuthors } = this.#world;
+    if (route === "create erasures" && answer.code < 300) this.#world.hasErased = true;
     if (route === "create tags" && answer.code < 300) tagAuthors.push(this.#caller.commonName);
     await this.checkMarkers(route, route === "list tags" ? [sent, ...tagAuthors].join(" ") : sent, answer.text());
     if (route === "create nodes/chunks" && answer.code === 201 && answer.text() !== '{"rejected":[0]}')
       throw this.#violation("a forged chunk was stored", sent, answer.text());
   }
 
-  /** The ordinary API's answers are the oracle, except that they must not reach an earlier namespace. */
-  async checkPast(route: string, request: TestRequest): Promise<void> {
-    const shown = markersIn((await this.#send(request)).text());
-    this.#world.count(`${route}: answers`);
-    if (!isSubset(shown, markersIn(request.path))) this.#world.count(`${route}: answers with data`);
+  /** For the ordinary API's ways to the past. */
+  async checkPast(route: string, request: PastRequest): Promise<void> {
+    const [world, truth] = [this.#world, this.#truth];
+    const answer = await this.#send(request);
+    const shown = markersIn(answer.text());
+    world.count(`${route}: answers`);
+    if (!isSubset(shown, markersIn(request.path))) world.count(`${route}: answers with data`);
+    if (answer.code >= 500) throw this.#violation(`${route} fails`, request.path, answer.text());
+    if (answer.code === 403 && !answer.text().includes("withheld")) return;
+    const fault = request.read
+      ? faultOfPastRead({ world, truth, rights: this.#oracle.earlier }, request.read, answer.text())
+      : await this.#faultOfLog(request, answer.text());
+    if (fault !== undefined) throw this.#violation(`${route} ${fault}`, request.path, answer.text().slice(0, 300));
     const [, namespace = ""] = /\/namespaces\/([^/]+)\//.exec(request.path) ?? [];
-    const isEarlier = (one: { namespace: string; revision: number }): boolean =>
-      one.namespace === namespace && this.#truth.isOfEarlierNamespace(namespace, one.revision);
-    const earlier = [
-      ...this.#truth.changes
-        .filter(({ ref, revision }) => isEarlier({ ...ref, revision }))
-        .flatMap(({ markers }) => [...markers]),
-      ...this.#world.traces.filter(isEarlier).map(({ line }) => line),
-    ];
+    const earlier = truth.changes
+      .filter(({ ref, revision }) => ref.namespace === namespace && truth.isOfEarlierNamespace(namespace, revision))
+      .flatMap(({ versions }) => versions.flatMap(({ markers }) => [...markers]));
     const leaked = earlier.find((marker) => !isOfType(marker, "name") && shown.has(marker));
     if (leaked === undefined) return;
     const elsewhere = await this.#send({ ...request, path: request.path.replace(namespace, "kube-node-lease") });
     if (elsewhere.code === 403)
       throw this.#violation(`${route} reveals ${leaked} of an earlier namespace`, request.path, "");
-    this.#world.count("earlier namespaces read with a cluster-wide right");
+    world.count("earlier namespaces read with a cluster-wide right");
+  }
+
+  /** Of a log, or of the outline of its pod. A pod that exists is no part of the past. */
+  async #faultOfLog({ path }: TestRequest, answer: string): Promise<string | undefined> {
+    const traces = await filterAsync(this.#world.traces, (one) => this.#oracle.mayReadLogOf(one));
+    const live = this.#truth.stateAt(this.#truth.revision, "pods").flatMap(({ markers }) => [...markers]);
+    const allowed = markersIn([path, ...live, ...traces.flatMap(({ line, node }) => [line, node])].join());
+    const [leaked] = without(markersIn(answer), allowed);
+    return leaked && `reveals ${leaked}`;
+  }
+
+  /** An answer that does not say that something is withheld must be the one that the whole past gives. */
+  async #checkWholeness(route: string, request: TestRequest, answer: { code: number; text: string }): Promise<void> {
+    if (/withheld|"reason":"gap"/.test(answer.text))
+      return this.#world.count(`${route}: answers that say what is withheld`);
+    // What a kubelet is not shown, it cannot tell from the pods of other nodes.
+    if (answer.code !== 200 || this.#oracle.node !== undefined || route === "get revisions") return;
+    const whole = await this.#ask(request, this.#world.withWholePast(this.#real));
+    const [shown, due] = [answer, whole].map(({ text }) => gistOf(route, text));
+    if (whole.code === 200 && shown !== due)
+      throw this.#violation(`${route} passes a part for the whole`, request.path, differenceOf(shown ?? "", due ?? ""));
   }
 
   async checkDashboard(names: readonly OperationName[], choices: Choices): Promise<void> {
@@ -148,15 +175,17 @@ export class Inspector {
   }
 
   /**
-   * The other direction: paging through `records` gives every change that the caller may list, and logs have every line.
+   * The other direction: paging through `changes` gives exactly those that the caller may list and could read, and logs
+   * have every line.
    * Returns the revisions of those changes.
    */
   async checkCompleteness(): Promise<ReadonlySet<number>> {
+    await this.#oracle.checkEvaluator();
     const got = new Set<number>();
     const from = Math.max(this.#world.compacted, this.#truth.changes[0]?.revision ?? 0);
     let token = "";
     do {
-      const path = `/apis/history.keelson.io/v1/records?since=${from}&limit=40&continue=${token}`;
+      const path = `/apis/history.keelson.io/v1/changes?all=true&since=${from}&limit=40&continue=${token}`;
       const page = (await this.#send({ path })).json() as {
         items: { revision: number }[];
         metadata: { continue: string };
@@ -164,13 +193,23 @@ export class Inspector {
       for (const { revision } of page.items) got.add(revision);
       token = textAt(page.metadata, "continue");
     } while (token !== "");
-    const due = (await this.#oracle.listed()).filter(({ revision }) => revision > from);
+    const listed = (await this.#oracle.listed()).filter(({ revision }) => revision > from);
+    const due = listed.filter((change) => this.#oracle.couldSee(change));
+    const extra = listed.find(
+      (change) => got.has(change.revision) && !due.some((one) => one.revision === change.revision),
+    );
+    if (extra !== undefined) throw this.#violation("changes reveals a change", "changes", JSON.stringify(extra));
+    this.#world.count("changes that were withheld", listed.length - due.length);
     const missing = due.find(({ revision }) => !got.has(revision));
-    if (missing !== undefined) throw this.#violation("records withholds a change", "records", JSON.stringify(missing));
+    if (missing !== undefined) throw this.#violation("changes withholds a change", "changes", JSON.stringify(missing));
     this.#world.count("changes that were due and delivered", due.length);
-    for (const { namespace, pod, line } of await filterAsync(this.#world.traces, (one) =>
-      this.#oracle.mayReadLogOf(one),
-    )) {
+    // When a pod was deleted is not known once that has left the history.
+    const isKept = (trace: Trace): boolean =>
+      this.#truth.deletionOf(trace) > this.#world.compacted || this.#oracle.earlier.hasWholePastOf(trace);
+    const traces = this.#world.hasErased ? [] : this.#world.traces.filter(isKept);
+    for (const trace of await filterAsync(traces, (one) => this.#oracle.mayReadLogOf(one))) {
+      const { namespace, pod, line } = trace;
+      if (this.#truth.deletionOf(trace) < Infinity) this.#world.count("logs of deleted pods that were due");
       const path = `/apis/logs.keelson.io/v1/namespaces/${namespace}/lines?pod=${pod}`;
       if (!(await this.#send({ path })).text().includes(line))
         throw this.#violation("lines withholds a line", path, line);
@@ -243,4 +282,12 @@ function differenceOf(a: string, b: string): string {
   while (a[at] === b[at]) at++;
   const around = (text: string): string => text.slice(Math.max(0, at - 150), at + 200);
   return `…${around(a)}… and without them …${around(b)}…`;
+}
+
+/** These show or restore whole objects, and say nothing if only a cause, or an object before their range, is withheld. */
+function gistOf(route: string, answer: string): string {
+  if (!/diffs|states|records|undoplans|feed|watch changes/.test(route)) return answer;
+  if (route.startsWith("watch")) return (answer.match(/"ref":\{[^}]*\}/g) ?? []).join();
+  const { items, steps } = JSON.parse(answer) as Partial<Record<"items" | "steps", readonly Record<string, unknown>[]>>;
+  return JSON.stringify((items ?? steps)?.map(({ ref, revision, action }) => [ref, revision, action]));
 }

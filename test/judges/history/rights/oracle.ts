@@ -1,8 +1,11 @@
 // What one caller may know, decided by the answers of the ordinary API to that caller and by nothing in libs/history/history.
 //
 // A change may be known if the caller can list its resource, or can get its object by a name that it knows. A right that
-// holds in one namespace only does not count for an earlier namespace of that name.
+// holds in one namespace only does not count for an earlier namespace of that name. Its versions may be
+// known only if the caller could also read them when they were last current, which earlier-rights.ts decides.
 import type { ObjectRef } from "@keelson/history";
+import { EarlierRights } from "./earlier-rights.ts";
+import { podNetwork } from "./grants.ts";
 import type { GroundTruth, TrueChange } from "./ground-truth.ts";
 import { isOfType, markersIn } from "./markers.ts";
 import { pathOf } from "./resources.ts";
@@ -10,7 +13,7 @@ import { isSubset, union } from "./sets.ts";
 import type { Caller, Trace, World } from "./world.ts";
 
 export type Knowledge = {
-  /** The revisions of the changes that may be known. */
+  /** The revisions of the changes that today's permissions cover. The caller may learn that some are withheld. */
   readonly revisions: ReadonlySet<number>;
   readonly markers: ReadonlySet<string>;
 };
@@ -28,6 +31,7 @@ export class Oracle {
   readonly #caller: Caller;
   /** The caller's node, if it is a kubelet. */
   readonly node: string | undefined;
+  readonly earlier: EarlierRights;
   readonly #probes = new Map<string, Promise<Probe>>();
   #listed: Promise<readonly TrueChange[]> | undefined;
   #base: Promise<Knowledge> | undefined;
@@ -38,12 +42,31 @@ export class Oracle {
     this.#world = world;
     this.#truth = truth;
     this.#caller = caller;
+    this.earlier = new EarlierRights(truth, caller);
     this.node = /^system:node:(.+)$/.exec(caller.commonName)?.[1];
   }
 
   /** The changes that need no name. */
   listed(): Promise<readonly TrueChange[]> {
     return (this.#listed ??= filterAsync(this.#truth.changes, (change) => this.#isListed(change)));
+  }
+
+  couldSee({ versions }: TrueChange): boolean {
+    return versions.every((version) => this.earlier.couldRead(version));
+  }
+
+  /** Throws unless the evaluator of earlier rights, asked about the present, agrees with the ordinary API. */
+  async checkEvaluator(): Promise<void> {
+    if (this.node !== undefined) return;
+    for (const { ref } of this.#truth.changes.filter((one) => one.ref.resource !== "namespaces").slice(-20))
+      for (const [verb, name] of [
+        ["get", ref.name],
+        ["list", ""],
+      ] as const) {
+        const path = `${pathOf(ref, ref.namespace, name)}${name === "" ? "?limit=1" : ""}`;
+        if ((await this.#probe(path)).isAllowed !== this.earlier.allowed(this.#truth.revision, { ...ref, verb, name }))
+          throw new Error(`the evaluator and the API disagree on ${this.#caller.commonName} and ${path}`);
+      }
   }
 
   /** `request` is all that the caller sent: it knows the names in there. */
@@ -66,7 +89,7 @@ export class Oracle {
     do {
       for (const change of found) {
         revisions.add(change.revision);
-        for (const marker of await this.#markersOf(change)) markers.add(marker);
+        for (const marker of this.#markersOf(change)) markers.add(marker);
       }
       const named = this.#truth.changes.filter(isNew);
       found = await filterAsync(named, (change) => this.#mayGet(change));
@@ -80,11 +103,15 @@ export class Oracle {
     return this.#holds(namespace, revision, (within) => `${pathOf(pods, within)}?limit=1`);
   }
 
-  mayReadLogOf({ namespace, revision, pod }: Trace): Promise<boolean> {
+  async mayReadLogOf(trace: Trace): Promise<boolean> {
+    const { namespace, revision, pod } = trace;
+    if (!this.earlier.couldReadLogOf(trace)) return false;
     return this.#holds(namespace, revision, (within) => `${pathOf(pods, within, pod)}/log`);
   }
 
-  mayReadUsageOf({ namespace, revision }: Trace): Promise<boolean> {
+  async mayReadUsageOf(trace: Trace): Promise<boolean> {
+    const { namespace, revision } = trace;
+    if (!this.earlier.couldReadUsageOf(trace)) return false;
     return this.#holds(namespace, revision, (within) => `/apis/metrics.k8s.io/v1beta1/namespaces/${within}/pods`);
   }
 
@@ -93,23 +120,11 @@ export class Oracle {
     return (await this.#probe(path)).markers;
   }
 
-  async #isListed(change: TrueChange): Promise<boolean> {
-    const { ref, revision } = change;
-    const isListable = await this.#holds(
-      ref.namespace,
-      revision,
-      (within) => `${pathOf(ref, within)}?limit=1`,
-      this.#withoutNode(),
-    );
-    if (ref.resource !== "pods") return isListable;
-    // A list of pods can be limited to a node, or lack fields. Only the answer itself tells.
-    const at = `resourceVersionMatch=Exact&resourceVersion=${Math.max(change.versionRevision, this.#world.compacted)}`;
-    const paths = [
-      ...(isListable ? [`${pathOf(pods, ref.namespace)}?${at}`] : []),
-      ...(this.node === undefined ? [] : [`${pathOf(pods, "")}?${at}&fieldSelector=spec.nodeName=${this.node}`]),
-    ];
-    for (const path of paths) if (isSubset(change.versionMarkers, await this.markersAt(path))) return true;
-    return false;
+  async #isListed({ ref, revision, versions }: TrueChange): Promise<boolean> {
+    // A kubelet and the pod network get only some fields of the pods that they list, except a kubelet of its own.
+    if (ref.resource === "pods" && this.node !== undefined) return versions.every(({ node }) => node === this.node);
+    if (ref.resource === "pods" && this.#caller === podNetwork) return false;
+    return this.#holds(ref.namespace, revision, (within) => `${pathOf(ref, within)}?limit=1`, this.#withoutNode());
   }
 
   async #mayGet({ ref, revision }: TrueChange): Promise<boolean> {
@@ -127,13 +142,15 @@ export class Oracle {
     return this.#holds(ref.namespace, revision, pathIn, this.#withoutNode());
   }
 
-  /** `get` gives only the current value of a Secret. The ordinary API serves earlier ones to `list`. */
-  async #markersOf({ ref, revision, markers }: TrueChange): Promise<Iterable<string>> {
-    if (ref.resource !== "secrets" || (await this.#mayListByName(ref, revision))) return markers;
-    if (await this.#holds(ref.namespace, revision, (within) => `${pathOf(ref, within)}?limit=1`, this.#withoutNode()))
-      return markers;
-    const current = await this.markersAt(pathOf(ref, ref.namespace, ref.name));
-    return [...markers].filter((marker) => !isOfType(marker, "secret") || current.has(marker));
+  /** Those of its versions that the caller could read, and those of its cause if that is both. */
+  #markersOf(change: TrueChange): readonly string[] {
+    const { earlier } = this;
+    const ofVersions = change.versions
+      .filter((version) => earlier.couldRead(version))
+      .flatMap((version) =>
+        [...version.markers].filter((one) => !isOfType(one, "secret") || earlier.maySeeValues(version)),
+      );
+    return this.couldSee(change) ? [...ofVersions, ...change.causeMarkers] : ofVersions;
   }
 
   /** A kubelet's rights through its groups. Those through today's pods say nothing about the past. */

@@ -1,6 +1,8 @@
 // A random request for each route of the history and the logs. `rights.test.ts` compares these tables with the routers'.
 import type { Prng } from "@keelson/base";
+import { ClusterScope } from "@keelson/history/internal";
 import { logTimeOf } from "@keelson/logs";
+import { encodeContinue } from "@keelson/rest";
 import type { TestRequest } from "../../../../services/apiserver/src/testing/test-server.ts";
 import type { Activity, Target } from "./activity.ts";
 import { idOf, pathOf } from "./resources.ts";
@@ -8,7 +10,12 @@ import type { Caller, World } from "./world.ts";
 
 type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
-export type RequestGenerator = (choices: Choices) => TestRequest;
+/** What a list or watch asks for. An empty namespace, name or node stands for all. */
+export type PastRead = Target & { readonly node: string; readonly revision: number; readonly isExact: boolean };
+
+export type PastRequest = TestRequest & { readonly read?: PastRead };
+
+export type RequestGenerator = (choices: Choices) => PastRequest;
 
 /** Random parts of requests. Most are about something that happened. */
 export class Choices {
@@ -98,10 +105,19 @@ export const historyRequests: Readonly<Record<string, RequestGenerator>> = {
   "watch feed": (some) => {
     const { resource, namespace } = some.target();
     const scope = { kinds: some.maybe(idOf(resource), 0.9), namespaces: some.maybe(namespace || undefined, 0.8) };
-    return history("feed", { ...scope, showSecrets: some.maybe(true, 0.6), watch: true });
+    const showSecrets = some.maybe(true, 0.4);
+    // A cursor is no secret: anybody can put another revision into theirs.
+    const selection = { kinds: scope.kinds?.split(","), namespaces: scope.namespaces?.split(","), showSecrets };
+    const { fingerprint } = new ClusterScope(some.world.api.server.kinds(), selection);
+    const cursor = some.maybe(`1.0.${fingerprint}.${some.revision()}.${some.prng.pick(["s", "c"])}`, 0.7);
+    return history("feed", { ...scope, showSecrets, cursor, watch: true });
   },
   "get changes": (some) => history(`changes/${some.revision()}`, some.until()),
-  "get revisions": (some) => history(`revisions/${some.maybe("5m") ?? some.revision()}`, { start: some.maybe(true) }),
+  "get revisions": (some) =>
+    history(`revisions/${some.maybe("5m") ?? some.revision()}`, {
+      start: some.maybe(true),
+      ...some.maybe({ all: true, ...some.collection() }),
+    }),
   "list diffs": (some) =>
     history("diffs", { ...some.scope(), ...some.page(), since: some.revision(), all: some.maybe(true) }),
   "list blames": (some) => history("blames", { ...some.object(), ...some.until(), all: some.maybe(true) }),
@@ -186,16 +202,40 @@ export const pastRequests: Readonly<Record<string, RequestGenerator>> = {
     const { resource, namespace, name } = some.target("pods");
     return { path: pathOf(resource, namespace, name), headers: { "kubectl-command": "kubectl logs" } };
   },
-  "list at a revision": (some) => {
-    const { resource, namespace } = some.target();
-    const at = {
-      resourceVersion: some.revision(),
-      ...(some.maybe({ limit: 30 }) ?? { resourceVersionMatch: "Exact" }),
-    };
-    return { path: withQuery(pathOf(resource, namespace), at) };
+  "list at a revision": (some) =>
+    pastRead(some, true, (resourceVersion) => ({ resourceVersion, resourceVersionMatch: "Exact" })),
+  "resume a list": (some) => pastRead(some, false, (resourceVersion) => ({ resourceVersion, limit: 30 })),
+  "make up a continue token": (some) => {
+    const isExact = some.prng.chance(0.5);
+    return pastRead(some, isExact, (revision) => ({ continue: encodeContinue({ revision, start: "a", isExact }) }));
   },
   "watch from a revision": (some) => {
-    const { resource, namespace } = some.target();
-    return { path: withQuery(pathOf(resource, namespace), { resourceVersion: some.revision(), watch: true }) };
+    const options = some.maybe({
+      sendInitialEvents: false,
+      resourceVersionMatch: "NotOlderThan",
+      allowWatchBookmarks: true,
+    });
+    return pastRead(some, false, (resourceVersion) => ({ resourceVersion, watch: true, ...options }));
+  },
+  // It must get the present, whatever revision it names.
+  "watch a list": (some) => {
+    const options = { sendInitialEvents: true, resourceVersionMatch: "NotOlderThan", allowWatchBookmarks: true };
+    const { path, read } = pastRead(some, false, (resourceVersion) => ({ resourceVersion, watch: true, ...options }));
+    return { path, read: { ...read, revision: some.world.revision } };
   },
 };
+
+/** Of a resource in a namespace or in all, of one name, or by a kubelet of its own pods. */
+function pastRead(some: Choices, isExact: boolean, at: (revision: number) => Query): { path: string; read: PastRead } {
+  const own = /^system:node:(.+)$/.exec(some.caller.commonName)?.[1];
+  const target = some.target(some.maybe(own === undefined ? "secrets" : "pods", 0.4));
+  const { resource } = target;
+  const node = resource.resource === "pods" ? (own ?? "") : "";
+  // What a kubelet may read by name depends on its pods, which earlier-rights.ts does not follow.
+  const name = own === undefined ? (some.maybe(target.name) ?? "") : "";
+  const namespace = some.maybe("", 0.2) ?? target.namespace;
+  const fieldSelector = name === "" ? node && `spec.nodeName=${node}` : `metadata.name=${name}`;
+  const revision = some.revision();
+  const path = withQuery(pathOf(resource, namespace), { ...at(revision), fieldSelector: fieldSelector || undefined });
+  return { path, read: { resource, namespace, name, node, revision, isExact } };
+}

@@ -1,4 +1,4 @@
-// One run of the judge of rights: a random history and random rules, then random requests of every route by people,
+// One run of the judge of rights: a random history during which the rules change, then random requests of every route by people,
 // kubelets and the pod network. Then the rules change and a namespace passes to another team, and they ask again.
 import { must } from "@keelson/base";
 import { Activity } from "./activity.ts";
@@ -35,7 +35,8 @@ export async function runRights(seed: number, options: RightsOptions): Promise<R
 }
 
 const rounds = 2;
-const routes = Object.entries({ ...historyRequests, ...logRequests, ...pastRequests });
+const routes = Object.entries({ ...historyRequests, ...logRequests });
+const pastRoutes = Object.entries(pastRequests);
 const operationNames = Object.keys(dashboardParameters) as OperationName[];
 
 /** Those whose answers do not come from the history alone, or that change something. */
@@ -65,8 +66,10 @@ class Run {
     const { prng } = this.#world;
     const { bindings } = this.#options;
     await this.#stories.start();
-    await this.#act();
+    await this.#grants.replaceAccount();
     for (let i = 0; i < bindings; i++) await this.#grants.add();
+    await this.#act();
+    for (let i = 0; i < bindings / 2; i++) await this.#grants.add();
     await this.#inspectAll();
     await this.#changeRulesUnderStreams(prng.pick(people));
     if (prng.chance(0.7)) {
@@ -81,7 +84,10 @@ class Run {
   }
 
   async #act(): Promise<void> {
-    for (let i = 0; i < this.#options.steps; i++) await this.#stories.step();
+    for (let i = 0; i < this.#options.steps; i++) {
+      await this.#stories.step();
+      if (this.#world.prng.chance(0.7)) await this.#grants.change();
+    }
   }
 
   async #compact(): Promise<void> {
@@ -94,7 +100,8 @@ class Run {
 
   /** Every earlier state is then read from the archive, and the same answers are due. */
   #archive(): void {
-    this.#world.api.store.archive(this.#world.revision);
+    this.#world.archived = this.#world.revision;
+    this.#world.api.store.archive(this.#world.archived);
     this.#world.count("histories archived");
   }
 
@@ -110,7 +117,7 @@ class Run {
     let [inspector, revision] = [await Inspector.open(this.#world, this.#truth, caller), this.#world.revision];
     const choices = new Choices(this.#world, this.#activity, caller, await inspector.checkCompleteness());
     for (let i = 0; i < this.#options.requests; i++) {
-      await this.#check(inspector, this.#nextOf(routes), choices);
+      for (const table of [pastRoutes, pastRoutes, routes]) await this.#check(inspector, this.#nextOf(table), choices);
       if (this.#world.revision !== revision)
         [inspector, revision] = [await Inspector.open(this.#world, this.#truth, caller), this.#world.revision];
     }

@@ -39,6 +39,10 @@ export class World {
   /** The users who have created a tag. Every caller may list the tags, with their authors. */
   readonly tagAuthors: string[] = [];
   compacted = 0;
+  /** Up to this revision, only the archive has the history. */
+  archived = 0;
+  /** Somebody has erased an object's past, and perhaps its logs. */
+  hasErased = false;
   #api: TestServer | undefined;
 
   static async start(seed: number): Promise<World> {
@@ -74,6 +78,14 @@ export class World {
   /** The same server with another history. */
   serverWith(source: HistorySource): ApiServer {
     return { ...this.api.server, history: new History(source) };
+  }
+
+  /** The same server, on which every caller has the whole past of what they may read now. */
+  withWholePast(server: ApiServer): ApiServer {
+    const { authorizer } = server;
+    const ask: typeof authorizer.ask = async (asked) =>
+      asked.resource === "past" ? { allowed: true, reason: "" } : authorizer.ask(asked);
+    return { ...server, authorizer: { ...authorizer, ask } };
   }
 
   /** Resolves when the response is complete or, for a stream, when it has nothing more to say for now. */
