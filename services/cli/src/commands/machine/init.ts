@@ -14,6 +14,7 @@ import { flagsHelp } from "@keelson/process";
 import { backupAdvice } from "../../backup-advice.ts";
 import type { Command, CommandContext } from "../../command.ts";
 
+const phaseNames = initPhases.map(({ name }) => name).join(", ");
 const phaseList = initPhases.map(({ name, help }) => `  ${name.padEnd(20)} ${help}`).join("\n");
 
 export const initCommand: Command = {
@@ -37,9 +38,9 @@ ${flagsHelp(initFlags)}`,
     const request = initRequest(values, files, say);
     const chosen = isPhase ? positional : initPhases.map(({ name }) => name);
     if (!isPhase && positional.length > 0) throw new AppError("cli.usage", `init takes no arguments: ${positional[0]}`);
-    const skipped = values["skip-phases"].filter((name) => !initPhases.some((phase) => phase.name === name));
-    for (const name of skipped) context.err(`--skip-phases: there is no phase ${name}, so it has no effect\n`);
-    const phases = chosen.map((name) => phaseOf(name)).filter(({ name }) => !values["skip-phases"].includes(name));
+    if (chosen.length === 0) throw new AppError("cli.usage", `name a phase: ${phaseNames}`);
+    const skipped = values["skip-phases"].map(phaseOf);
+    const phases = chosen.map(phaseOf).filter((phase) => !skipped.includes(phase));
     if (values["dry-run"]) return dryRun(phases, request, context);
     if (isPhase) {
       for (const phase of phases) await phase.run(request);
@@ -58,10 +59,8 @@ ${flagsHelp(initFlags)}`,
 function phaseOf(name: string): (typeof initPhases)[number] {
   const found = initPhases.find((phase) => phase.name === name);
   if (found !== undefined) return found;
-  throw new AppError(
-    "cli.usage",
-    `there is no phase ${name}; there are ${initPhases.map((one) => one.name).join(", ")}`,
-  );
+  const advice = name.startsWith("addon") ? ". --disable leaves out an add-on" : "";
+  throw new AppError("cli.usage", `there is no phase ${name}; there are ${phaseNames}${advice}`);
 }
 
 /** Runs the preflight checks, and only prints the other phases. */

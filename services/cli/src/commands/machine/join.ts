@@ -1,4 +1,5 @@
 // `keelson join`: adds this machine to a cluster.
+import { AppError } from "@keelson/base";
 import { roleNames } from "@keelson/lifecycle";
 import { joinCluster, joinFlags, joinRequest, machineFiles, readRequest } from "@keelson/machine";
 import { flagsHelp } from "@keelson/process";
@@ -18,8 +19,9 @@ ${flagsHelp(joinFlags)}`,
     const { values, positional, warnings } = readRequest(joinFlags, argv, context.env);
     for (const warning of warnings) context.err(`${warning}\n`);
     const skipped = values["skip-phases"];
-    for (const name of skipped.filter((phase) => phase !== "preflight"))
-      context.err(`--skip-phases: join can only skip preflight, so ${name} has no effect\n`);
+    const unknown = skipped.find((phase) => phase !== "preflight");
+    if (unknown !== undefined)
+      throw new AppError("cli.usage", `--skip-phases: join can only skip preflight, not ${unknown}`);
     const say = (phase: string, text: string): void => {
       if (!values.json) context.out(`[${phase}] ${text}\n`);
     };
