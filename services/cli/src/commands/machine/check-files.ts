@@ -14,18 +14,17 @@ export type FileChange = {
   readonly removed: readonly string[];
   /** Names of preflight checks whose errors do not count. */
   readonly ignored: readonly string[];
-  readonly say: (text: string) => void;
 };
 
 /** `named` are the files of the flags that the command sets. Throws AppError `cli.usage` or `machine.preflight`. */
 export async function checkFileChange(named: readonly FlagFile[], change: FileChange): Promise<void> {
-  const { machine, removed, ignored, say } = change;
+  const { machine, removed, ignored } = change;
   const invalid = await flagFileProblems(named);
   if (invalid.length > 0) throw new AppError("cli.usage", `${invalid.join("; ")}. Nothing was changed`);
   const configuration = named.find(({ flag }) => flag === encryptionFlag)?.content;
   if (configuration === undefined && !removed.includes(encryptionFlag)) return;
   if (ignored.some((name) => ["all", "encryption"].includes(name.toLowerCase()))) return;
-  let problems: readonly string[] = [];
+  let problems: readonly string[];
   try {
     const { store } = (await askControl(machine.layout.controlSocket, "GET", "/cluster")) as ClusterReport;
     const access = { endpoints: store.endpoints, cacert: store.ca, cert: store.cert, key: store.key };
@@ -34,8 +33,9 @@ export async function checkFileChange(named: readonly FlagFile[], change: FileCh
     ));
   } catch (error) {
     if (!(error instanceof AppError || error instanceof RpcError)) throw error;
-    // The command may be what repairs this machine.
-    say(`warning: it is not known whether the stored objects stay readable: ${messageOf(error)}`);
+    const advice = "If this command is to repair the machine, add --ignore-preflight-errors=Encryption";
+    const text = `it is not known whether the stored objects stay readable: ${messageOf(error)}`;
+    throw new AppError("machine.preflight", `${text}. ${advice}. Nothing was changed`, { cause: error });
   }
   if (problems.length > 0)
     throw new AppError(

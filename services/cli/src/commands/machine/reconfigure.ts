@@ -43,7 +43,7 @@ ${flagsHelp(flags)}`,
     const say = (text: string): void => context.out(`[reconfigure] ${text}\n`);
     const ignored = values["ignore-preflight-errors"];
     const checkFiles = (named: readonly FlagFile[]): Promise<void> =>
-      checkFileChange(named, { machine: files, removed: values["remove-extra-args"], ignored, say });
+      checkFileChange(named, { machine: files, removed: values["remove-extra-args"], ignored });
     if (values.all) {
       const named = changeFlags.filter((flag) => given.has(flag));
       if (named.length === 0) throw new AppError("cli.usage", "--all needs a setting to change");
