@@ -3,7 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNatsUserKey } from "@keelson/adapters/nkey";
-import { resources } from "@keelson/api";
+import { keyOf, resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import {
@@ -180,6 +180,8 @@ async function runRound(client: ApiClient, coordinator: Coordinator): Promise<Ro
       if (phase === "trust" && rotation.recipients[coordinator.name] === undefined)
         return { kind: "stalled", text: `waiting for the Node ${coordinator.name}` };
       await deleteUploadedKeys(client);
+      // Until the old credentials are rejected, their holder can create further tokens.
+      if (["drop", "retire-token-key", "done"].includes(phase)) await deleteJoinTokens(client);
       const change = {
         phase,
         ...(phase === "reissue" ? { signingSinceMs: Date.now() } : {}),
@@ -215,6 +217,17 @@ async function sendKeys(
 async function deleteUploadedKeys(client: ApiClient): Promise<void> {
   const deleted = await client.delete(resources.secrets, `kube-system/${sharedSecretName}`);
   if (!deleted.ok && deleted.status.code !== 404) throw refused(`to delete ${sharedSecretName}`, deleted.status);
+}
+
+/** With one, whoever has read it could get a node's certificate from the new CA. */
+async function deleteJoinTokens(client: ApiClient): Promise<void> {
+  const selection = { namespace: "kube-system", fieldSelector: "type=bootstrap.kubernetes.io/token" };
+  const tokens = await client.list(resources.secrets, selection);
+  if (!tokens.ok) throw refused("the list of join tokens", tokens.status);
+  for (const token of tokens.object.items) {
+    const deleted = await client.delete(resources.secrets, keyOf(token));
+    if (!deleted.ok && deleted.status.code !== 404) throw refused(`to delete ${keyOf(token)}`, deleted.status);
+  }
 }
 
 /** The problem text comes from a node, so it is quoted. */
