@@ -119,12 +119,16 @@ export async function runMain<Config>(options: MainOptions<Config>): Promise<voi
   const otlpEndpoint = flags["otlp-endpoint"]?.trim() || undefined;
   if (otlpEndpoint !== undefined && !isHttpUrl(otlpEndpoint))
     return fail(options.name, "--otlp-endpoint must be an http or https URL, such as http://127.0.0.1:4318.");
+  const levelName = common.given.has("log-level") ? flags["log-level"] : (parsed.logLevel ?? "");
+  const level = readLevel(levelName);
+  if (level === undefined)
+    return fail(options.name, `--log-level must be debug, info, warn or error, not "${levelName}".`);
   if (flags["check-flags"]) return;
   switchGcTuning(flags["gc-tuning"] === "on");
   const telemetry = await createNodeTelemetry({
     service: options.name,
     instance: flags["instance-name"] ?? `${options.name}-${process.pid}`,
-    level: readLevel(common.given.has("log-level") ? flags["log-level"] : (parsed.logLevel ?? "")),
+    level,
     otlpEndpoint,
   });
   for (const warning of parsed.warnings ?? []) telemetry.logger.log("warn", warning);
@@ -229,10 +233,13 @@ function splitArguments(argv: readonly string[]): { own: string[]; shared: strin
   return { own, shared };
 }
 
-function readLevel(text: string): LogLevel {
+function readLevel(name: string): LogLevel | undefined {
+  const text = name.toLowerCase();
   // etcd users also write "warning", "dpanic", "panic" and "fatal".
   if (text === "debug" || text === "info" || text === "error") return text;
-  return text.startsWith("warn") ? "warn" : text === "" ? "info" : "error";
+  if (text === "") return "info";
+  if (text === "warn" || text === "warning") return "warn";
+  return /^(?:d?panic|fatal)$/.test(text) ? "error" : undefined;
 }
 
 function print(text: string): void {
