@@ -4,6 +4,8 @@
 export const connectionsMax = 16_384;
 /** Requests in flight; further ones get 503 at once. */
 export const requestsMax = 8_192;
+/** Buckets of rate limits, one for each client, Ingress and rate; the least recently used is forgotten. */
+export const limitedClientsMax = 100_000;
 /** Endpoints tried for one request before it gets 502. */
 export const attemptsMax = 3;
 /** Timeout for connecting to an endpoint, after which the next is tried. */

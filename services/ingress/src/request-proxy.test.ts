@@ -9,7 +9,10 @@ import { problemsOf, RouteTable } from "./routes/route-table.ts";
 const node = "10.0.0.11";
 
 function ingress(path: string, annotations: Readonly<Record<string, string>>, hasTls = false): Ingress {
-  const prefixed = Object.entries(annotations).map(([name, value]) => [`nginx.ingress.kubernetes.io/${name}`, value]);
+  const prefixed = Object.entries(annotations).map(([name, value]) => [
+    name.includes("/") ? name : `nginx.ingress.kubernetes.io/${name}`,
+    value,
+  ]);
   const backend = { service: { name: "web", port: { number: 80 } } };
   return {
     metadata: { name: "web", namespace: "default", annotations: Object.fromEntries(prefixed) },
@@ -54,6 +57,13 @@ test.each([
   [{ "enable-modsecurity": "false", "proxy-buffering": "on" }, "http /", 2],
   [{ "proxy-body-size": "8M", "proxy-read-timeout": "3600" }, "http /", 0],
   [{ "proxy-body-size": "lots", "proxy-read-timeout": "1h" }, "http /", 2],
+  [{ "permanent-redirect": "https://b.example" }, "503", 1],
+  [{ "limit-rps": "10", "limit-connections": "1" }, "http /", 0],
+  [{ "limit-rps": "many" }, "503", 1],
+  [{ "traefik.ingress.kubernetes.io/router.middlewares": "default-auth@kubernetescrd" }, "503", 1],
+  [{ "haproxy.org/allow-list": "192.0.2.0/24", "nginx.org/basic-auth-secret": "users" }, "503", 2],
+  [{ "alb.ingress.kubernetes.io/auth-type": "none", "cert-manager.io/issuer": "a" }, "http /", 0],
+  [{ "kubernetes.io/ingress.allow-http": "false" }, "308", 0],
   [{ canary: "true" }, "404", 1],
   [{ "force-ssl-redirect": "true", "ssl-redirect": "true" }, "308", 0],
   [{ "force-ssl-redirect": "yes" }, "503", 1],

@@ -11,7 +11,9 @@ import type {
   RelayExchange,
   RelayTarget,
 } from "@keelson/ports";
+import { ClientLimits } from "./client-limits.ts";
 import { attemptsMax, connectTimeoutMs, requestsMax } from "./limits.ts";
+import type { Annotations } from "./routes/annotations.ts";
 import { type Endpoints, isExternalAddress } from "./routes/endpoints.ts";
 import { isWellFormed, normalizePath, rewrite } from "./routes/paths.ts";
 import type { Backend, Route } from "./routes/route-table.ts";
@@ -50,6 +52,8 @@ export type Forward = Pick<
   /** Replaces the Host header. */
   readonly host?: string | undefined;
   readonly bodyBytesMax?: number;
+  /** Those of its Ingress, for their limits on a client. */
+  readonly annotations?: Annotations;
 };
 
 export type Answer = { readonly status: number; readonly text: string; readonly headers?: HttpHeaders };
@@ -63,11 +67,13 @@ export class RequestProxy {
   readonly #world: RequestProxyWorld;
   readonly #requests: Counter;
   readonly #seconds: Histogram;
+  readonly #limits: ClientLimits;
   #open = 0;
 
   constructor(world: RequestProxyWorld) {
     const { metrics } = world;
     this.#world = world;
+    this.#limits = new ClientLimits(world.clock);
     this.#requests = metrics.counter(
       "ingress_requests_total",
       "Requests by response code; 0 means that the client disconnected.",
@@ -105,7 +111,11 @@ export class RequestProxy {
     const request = { exchange, scheme, host, rawPath, path: normalizePath(rawPath), query };
     const decision = router === undefined ? this.#routeByIngress(request) : router(request);
     if ("status" in decision) return refuse(exchange, decision.status, decision.text, decision.headers);
-    return this.#forward(request, decision);
+    const { annotations, ...forward } = decision;
+    if (annotations === undefined) return this.#forward(request, forward);
+    const leave = this.#limits.enter(annotations, clientAddress(exchange));
+    if (leave === undefined) return refuse(exchange, 503, "this client has sent too many requests");
+    return this.#forward(request, forward).finally(leave);
   }
 
   #routeByIngress({ exchange, scheme, host, path, query }: CheckedRequest): Forward | Answer {
@@ -120,7 +130,7 @@ export class RequestProxy {
     const { rewriteTarget = route.path, protocol, bodyBytesMax, answerTimeoutMs } = route.annotations;
     const isRewritten = route.pattern !== undefined && rewriteTarget !== route.path;
     const target = isRewritten ? rewrite(route.pattern, rewriteTarget, { path, query }) : undefined;
-    return { backend: route.backend, protocol, target, bodyBytesMax, answerTimeoutMs };
+    return { backend: route.backend, protocol, target, bodyBytesMax, answerTimeoutMs, annotations: route.annotations };
   }
 
   #checkAccess(exchange: RelayExchange, { annotations }: Route): Answer | undefined {
