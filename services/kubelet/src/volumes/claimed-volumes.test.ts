@@ -120,6 +120,10 @@ class TestNode {
     return {
       run: async (command, args, { timeoutMs = 30_000 } = {}) => {
         if (command === "mount.nfs") this.attempts.push(args.join(" ").replace(`${root}/pods/`, ""));
+        if (command === "mount" && args[1]?.startsWith("remount,") === true) {
+          this.attempts.push(args.join(" ").replace(`${root}/pods/`, ""));
+          return { code: 0, stdout: "", stderr: "" };
+        }
         // The kernel detaches a mount before it waits for the server.
         const local = command === "mount" || command === "umount" ? await programs.run(command, args) : undefined;
         if (this.server === "hangs" && command !== "mount") {
@@ -315,4 +319,14 @@ test("a local volume on a file server that hangs is not looked at", async () => 
   node.server = "hangs";
   const [problem] = await Promise.all([node.start().prepare(podWith([claim])), node.clock.advance(16_000)]);
   expect(problem?.message).toContain(`the file server of ${directory} does not answer`);
+});
+
+test("a local volume with restricting mount options reaches its containers through a mount that has them", async () => {
+  const node = new TestNode();
+  await node.bind({ ...provisioned, spec: { ...provisioned.spec, mountOptions: ["noatime", "noexec,ro"] } });
+  const target = "u/volumes/kubernetes.io~local-volume/pv";
+  const mounts = [{ hostPath: `${root}/pods/${target}`, readonly: true }];
+  const volumes = node.start();
+  for (const _again of [1, 2]) expect(await node.run(volumes, podWith([claim]))).toMatchObject({ mounts });
+  expect(node.attempts).toEqual([`-o remount,bind,ro,noexec ${target}`]);
 });

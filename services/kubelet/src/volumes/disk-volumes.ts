@@ -333,13 +333,16 @@ export class DiskVolumes implements PodVolumes {
     if (problem !== undefined) return problem;
     if (setup.provisionedVolume !== undefined && setup.type === "DirectoryOrCreate")
       await recordDirectory(this.#world, setup.provisionedVolume, setup.path);
+    const { bindFlags = [] } = setup;
+    const isReadOnly = bindFlags.includes("ro");
+    let path = setup.localVolume === undefined ? setup.path : (places.get(volume.name)?.path ?? setup.path);
     if (setup.localVolume !== undefined && !places.has(volume.name)) {
       const podPath = await this.#pathOf(uidOf(pod));
-      const mayChangeOwner = !isReadOnlyClaim(pod, volume) && !known.isAdopting;
-      const use = { pod, podPath, name: setup.localVolume, path: setup.path, mayChangeOwner };
-      await mountLocalVolume({ ...this.#world, mounts: this.#mounts }, use);
+      const mayChangeOwner = !isReadOnly && !isReadOnlyClaim(pod, volume) && !known.isAdopting;
+      const use = { pod, podPath, name: setup.localVolume, path: setup.path, bindFlags, mayChangeOwner };
+      path = await mountLocalVolume({ ...this.#world, mounts: this.#mounts }, use);
     }
-    places.set(volume.name, { ...setup, isRemote, isPersistentPath: volume.hostPath === undefined });
+    places.set(volume.name, { ...setup, path, isReadOnly, isRemote, isPersistentPath: volume.hostPath === undefined });
     return undefined;
   }
 

@@ -1,5 +1,6 @@
 // Mounts the directory of a `local` PersistentVolume in its pod's directory, as upstream does. Backup tools such as Velero
-// look for a pod's data there. Containers get the directory itself, so that they also see what is mounted below it.
+// look for a pod's data there. Containers get the directory itself, so that they also see what is mounted below it,
+// unless the volume has mount options, which only this mount can carry.
 import type { Pod } from "@keelson/api";
 import { volumeDirectory } from "@keelson/pods";
 import type { FileTree } from "@keelson/ports";
@@ -20,16 +21,26 @@ type LocalUse = {
   /** The PersistentVolume's name and directory. */
   readonly name: string;
   readonly path: string;
+  readonly bindFlags: readonly string[];
   /** False if the use is read-only, or the pod's containers may be running. */
   readonly mayChangeOwner: boolean;
 };
 
 const plugin = "local-volume";
 
-/** Applies `fsGroup` before it mounts, so a volume that is mounted needs nothing more. Throws AppError. */
-export async function mountLocalVolume({ files, mounts, onProblem }: World, use: LocalUse): Promise<void> {
+/** Resolves with the path that containers get. Throws AppError. */
+export async function mountLocalVolume(world: World, use: LocalUse): Promise<string> {
+  const target = volumeDirectory(use.podPath, plugin, use.name);
+  await mountOnce(world, use, target);
+  if (use.bindFlags.length === 0) return use.path;
+  // Also if it was mounted before: a kubelet may have died between the two steps.
+  await world.mounts.restrict(target, use.bindFlags);
+  return target;
+}
+
+/** Applies `fsGroup` before it mounts, so a volume that is mounted needs nothing more. */
+async function mountOnce({ files, mounts, onProblem }: World, use: LocalUse, target: string): Promise<void> {
   const { pod, name, path } = use;
-  const target = volumeDirectory(use.podPath, plugin, name);
   const ending = volumeDirectory("", plugin, name);
   const uses = (await mounts.table()).filter((entry) => entry.target.endsWith(ending));
   if (uses.some((entry) => entry.target === target)) return;

@@ -46,6 +46,11 @@ export class Mounts {
     await this.#run("mount", ["--make-private", "--make-shared", "--bind", source, target]);
   }
 
+  /** Adds flags such as `noexec` to a bind mount, and keeps those that it has. */
+  async restrict(target: string, flags: readonly string[]): Promise<void> {
+    await this.#run("mount", ["-o", ["remount", "bind", ...flags].join(","), target]);
+  }
+
   /** Returns false if the file server of the path does not answer in time. It is a child process that waits. */
   async answers(path: string): Promise<boolean> {
     const asking = this.#programs.run("stat", ["-f", path], { timeoutMs: fileServerTimeoutMs });

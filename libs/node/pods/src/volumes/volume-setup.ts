@@ -14,6 +14,7 @@ import {
 } from "@keelson/api";
 import { podMemoryLimitBytes, type Allocatable } from "../config/resource-value.ts";
 import { persistentCsiSource, type CsiSource } from "../csi/source.ts";
+import { bindFlagsOf, mountOptionsOf } from "./mount-options.ts";
 import { nfsSource, type NfsSource } from "./nfs.ts";
 import { filesSource, type FilesSource } from "./volume-files.ts";
 
@@ -38,6 +39,8 @@ export type VolumeSetup =
       readonly isBlock?: boolean;
       /** It is the directory of the `local` PersistentVolume with this name. */
       readonly localVolume?: string;
+      /** Those of its mount options that restrict it, such as `noexec`. */
+      readonly bindFlags?: readonly string[];
       /** The local-path provisioner made the PersistentVolume with this name. */
       readonly provisionedVolume?: string;
     }
@@ -107,14 +110,11 @@ export function persistentVolumeSetup(volume: PersistentVolume, readOnly = false
   if (spec?.local !== undefined) {
     const type = annotations[localPath.createAnnotation] === "true" && !wasCreated ? "DirectoryOrCreate" : "Directory";
     const origin = isProvisioned ? { provisionedVolume: name } : {};
-    return { kind: "path", path: spec.local.path, type, owned: true, mode: 0o777, localVolume: name, ...origin };
+    const bindFlags = bindFlagsOf(volume);
+    const local = { localVolume: name, ...origin, ...(bindFlags.length > 0 && { bindFlags }) };
+    return { kind: "path", path: spec.local.path, type, owned: true, mode: 0o777, ...local };
   }
-  if (spec?.nfs !== undefined) {
-    // As upstream, the older annotation takes precedence, and CSI volumes do not read it.
-    const annotated = annotations["volume.beta.kubernetes.io/mount-options"]?.split(",");
-    const mountOptions = annotated?.filter((option) => option !== "") ?? spec.mountOptions ?? [];
-    return nfsSetup(spec.nfs, { name, readOnly, mountOptions });
-  }
+  if (spec?.nfs !== undefined) return nfsSetup(spec.nfs, { name, readOnly, mountOptions: mountOptionsOf(volume) });
   const general = ["accessModes", "capacity", "claimRef", "mountOptions", "nodeAffinity", "persistentVolumeReclaimPolicy", "storageClassName", "volumeAttributesClassName", "volumeMode"]; // prettier-ignore
   const field = Object.keys(spec ?? {}).find((name) => !general.includes(name)) ?? "(none)";
   return {
