@@ -15,6 +15,7 @@ import {
 import type { Informer } from "@keelson/control";
 import type { Scope } from "@keelson/ports";
 import { orphanedDirectoriesPollMs, predecessorPollMs } from "../limits.ts";
+import { removeOrphanedLogs } from "../upkeep/orphaned-logs.ts";
 import { PodAdmission } from "./admission.ts";
 import { PodWorker, type WorkerWorld } from "./pod-worker.ts";
 
@@ -112,6 +113,8 @@ export class PodManager {
           .some(({ metadata }) => metadata.annotations?.[mirrorAnnotation] === uid && isComponentPod({ metadata }));
       await executor.volumes.removeUnknown((uid) => isKnown(uid) || isMirrored(uid));
       await executor.cgroups.removeUnknown(isKnown);
+      const logs = { disk: executor.disk, logger: executor.telemetry.logger, logRoot: executor.sandboxes.logRoot };
+      await removeOrphanedLogs(logs, (uid) => isKnown(uid) || isMirrored(uid));
       await scope.sleep(orphanedDirectoriesPollMs);
     }
   }
