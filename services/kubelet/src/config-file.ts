@@ -80,6 +80,15 @@ const mayBeZero = [
   "oomScoreAdj",
 ];
 
+/** Fields that are not implemented, with the values for which ignoring them would run, or evict, pods that upstream does not. */
+const isUnsupported: Readonly<Record<string, (value: JsonValue) => boolean>> = {
+  localStorageCapacityIsolation: (value) => value === false,
+  podsPerCore: () => true,
+  registerNode: (value) => value === false,
+  staticPodURL: () => true,
+  topologyManagerPolicy: (value) => value === "restricted" || value === "single-numa-node",
+};
+
 /** Structured fields of which only some parts map to flags. */
 const partOf: Readonly<Record<string, (value: JsonValue) => Readonly<Record<string, string>>>> = {
   authentication: (value) => {
@@ -137,16 +146,19 @@ export function readKubeletConfiguration(text: string): ConfigFileResult {
     return refuse("it must be a KubeletConfiguration of kubelet.config.k8s.io/v1beta1");
   const settings: Record<string, string> = {};
   const ignored: string[] = [];
+  const problems: string[] = [];
   for (const [name, value] of Object.entries(fields)) {
     if (value === undefined || isUnset(name, value)) continue;
     const flag = flagOf[name];
     const part = partOf[name];
     if (flag !== undefined) settings[flag] = Array.isArray(value) ? value.map(textOf).join(",") : textOf(value);
     else if (part !== undefined) Object.assign(settings, part(value));
+    else if (isUnsupported[name]?.(value) === true)
+      problems.push(`this value of ${name} is not supported; remove the field`);
     else ignored.push(name);
   }
   const warnings = ignored.length === 0 ? [] : [`--config: ignoring unsupported fields: ${ignored.join(", ")}`];
-  return { settings, warnings, problems: [] };
+  return { settings, warnings, problems };
 }
 
 /** The flags as a KubeletConfiguration, for /configz. `texts` has the same values as `values`, as they would be typed. */

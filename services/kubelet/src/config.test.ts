@@ -88,6 +88,8 @@ crashLoopBackOff: {maxContainerRestartPeriod: 5s}`);
   it.each([
     ["evictionSoft: {memory.available: 1Gi}", "needs a period"],
     ["evictionSoftGracePeriod: {memory.available: soon}", "signal=duration"],
+    ["localStorageCapacityIsolation: false", "localStorageCapacityIsolation is not supported"],
+    ["podsPerCore: 10", "podsPerCore is not supported"],
     ["imageMaximumGCAge: 1m", "more than 2m"],
     ["containerLogMonitorInterval: 1s", "at least 3s"],
     ["crashLoopBackOff: {maxContainerRestartPeriod: 6m}", "from 1s to 5m"],
