@@ -1,7 +1,7 @@
-// Proves that controllers, the scheduler and the kubelet copy every int64 exactly, also two that are the same double, and that
+// Proves that controllers, the scheduler, the kubelet and undo keep every int64 exactly, also two that are the same double, and that
 // such a value in a field they compute with stops none of them.
 import { expect, onTestFinished, test } from "vitest";
-import { eventually, readLog, smallControlPlane, startLocalCluster } from "./local-cluster.ts";
+import { eventually, keelson, readLog, smallControlPlane, startLocalCluster } from "./local-cluster.ts";
 
 const [exact, above, largest] = ["9007199254740992", "9007199254740993", "9223372036854775807"];
 
@@ -69,6 +69,11 @@ test("pods have the integers of their templates", async () => {
   await expect
     .poll(async () => String(await integersOf("Deployment")), { timeout: 30_000 })
     .toContain(String([exact, exact, above, largest]));
+
+  const undone = await keelson("undo", "deployment/deployment", "--yes", `--data-dir=${cluster.dataDir}`);
+  expect(undone.code, undone.out + undone.err).toBe(0);
+  const deployment = await kubectl("get", "--raw", "/apis/apps/v1/namespaces/default/deployments/deployment");
+  expect(deployment).toContain(`"terminationGracePeriodSeconds":${above}`);
 
   await kubectl("delete", "pod/statefulset-0", "--wait=false");
   await eventually("the pod to be replaced", async () => {

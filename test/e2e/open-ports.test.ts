@@ -1,7 +1,7 @@
 // Proves that a local user without a credential learns no object's name from any port of a default cluster, and cannot use
 // its metrics database. The ports come from the kernel, so a new one is covered unasked.
 import { readFileSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { findMetricsDatabase } from "@keelson/components";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { eventually, type LocalCluster, runCommand, smallControlPlane, startLocalCluster } from "./local-cluster.ts";
@@ -80,6 +80,11 @@ test.skipIf(process.platform !== "linux")("no port names an object without the p
   expect(role).toBe("leader");
   expect((await get(`http://${address}/metrics`, credentialOf(cluster).init)).body).toContain(marker);
   await expectNoLeak(cluster);
+  // The supervisor's and the runtime's sockets have no authentication, so only their owner may reach them.
+  const listing = (await runCommand("ss", ["--no-header", "--listening", "--unix"])).out;
+  const sockets = listing.split(/\s+/).filter((word) => word.startsWith(cluster.dataDir));
+  expect(sockets.length).toBeGreaterThan(1);
+  expect(sockets.filter((path) => (statSync(dirname(path)).mode & 0o077) !== 0)).toEqual([]);
 });
 
 describe("with VictoriaMetrics or Prometheus", () => {
