@@ -1,11 +1,7 @@
 // The type of a `keelson` sub-command, and its access to the environment and output streams.
-import type { ApiTransport } from "@keelson/control";
 import type { UndoPlan } from "@keelson/history";
 import type { FlagSpec } from "@keelson/process";
 import type { ClusterName } from "./history/cluster-name.ts";
-
-/** The means by which `why` reads a cluster. */
-export type ClusterApi = Pick<ApiTransport, "request">;
 
 export type CommandContext = {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -18,8 +14,6 @@ export type CommandContext = {
   readonly journal: boolean;
   /** Writes one error line to stderr, with error priority in the journal. */
   readonly problem: (text: string) => void;
-  /** If this is set, `why` reads the cluster through what it returns. `keelson mcp` masks logs with it. */
-  readonly guardLogs?: (api: ClusterApi) => ClusterApi;
   /** If this is set, `undo` hands it the plan before it prints or applies it. It throws to stop the undo. */
   readonly reviewUndo?: (plan: UndoPlan) => void;
   /** If this is set, a command hands it the name of its cluster instead of printing it. It throws to stop the command. */

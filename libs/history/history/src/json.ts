@@ -22,10 +22,14 @@ export function fieldNames(...objects: readonly JsonObject[]): readonly string[]
 /** A copy with each text replaced. Returns `value` itself if no text in it changes. */
 export function mapTexts(value: JsonValue | undefined, replace: (text: string) => string): JsonValue | undefined {
   if (typeof value === "string") return replace(value);
-  if (!Array.isArray(value) && !isJsonObject(value)) return value;
-  const items: readonly (JsonValue | undefined)[] = Object.values(value);
-  const mapped = items.map((item) => mapTexts(item, replace));
-  if (mapped.every((item, index) => Object.is(item, items[index]))) return value;
-  if (Array.isArray(value)) return mapped as JsonValue;
-  return Object.fromEntries(Object.keys(value).map((name, index) => [name, mapped[index]]));
+  if (typeof value !== "object" || value === null) return value;
+  // Most objects stay as they are, and a feed passes every one through here, so nothing is copied before a text changes.
+  let copy: JsonValue | undefined;
+  for (const [name, inner] of Object.entries<JsonValue | undefined>(value as JsonObject)) {
+    const mapped = mapTexts(inner, replace);
+    if (Object.is(mapped, inner)) continue;
+    copy ??= isJsonObject(value) ? { ...value } : [...value];
+    Object.defineProperty(copy, name, { value: mapped });
+  }
+  return copy ?? value;
 }

@@ -3,6 +3,7 @@ import { fieldAt, type JsonObject, lastAppliedAnnotation, objectAt } from "@keel
 import { withField, withoutFields } from "./json.ts";
 import { isResource, type ResourceRef } from "./object-ref.ts";
 import { unrecordedValuesAnnotation } from "./recording/unrecorded-values.ts";
+import { hidePrivateKeys } from "./redaction/private-keys.ts";
 import { copiesOfValues, type MetadataField, noPast, type SecretPast } from "./secret-copies.ts";
 
 /** An object before and after a change; undefined where it did not exist. */
@@ -28,6 +29,12 @@ export function withoutBookkeeping(object: JsonObject, { hasStatus }: { readonly
 
 export function isSecret(ref: ResourceRef): boolean {
   return isResource(ref, "secrets");
+}
+
+/** Hides a Secret's values, and the private keys in an object of any other kind. */
+export function hideSensitive(ref: ResourceRef, { before, after }: Versions): Versions {
+  if (isSecret(ref)) return hideSecretValues({ before, after });
+  return { before: before && hidePrivateKeys(before), after: after && hidePrivateKeys(after) };
 }
 
 /**

@@ -12,7 +12,7 @@ import { withField } from "./json.ts";
 import { namespacesMax, readBatch, secretVersionsMax } from "./limits.ts";
 import { whyLost } from "./lost-version.ts";
 import { builtinRef, displayName, keyOfRef, type ObjectRef, refOfKey } from "./object-ref.ts";
-import { hideSecretValues, isSecret, type Versions } from "./presentation.ts";
+import { hideSecretValues, hideSensitive, isSecret, type Versions } from "./presentation.ts";
 import { lacksValues } from "./recording/unrecorded-values.ts";
 import type { IndexView, Row } from "./revision-index.ts";
 import { hasFreeMetadata, noPast, type SecretPast } from "./secret-copies.ts";
@@ -218,9 +218,10 @@ export class Reader {
 
   /** The versions as the caller may see them. */
   async present(ref: ObjectRef, versions: Versions): Promise<Versions> {
+    if (!isSecret(ref)) return this.showsSecrets ? versions : hideSensitive(ref, versions);
     const revisions = [versions.before, versions.after].map((one) => textAt(one, "metadata", "resourceVersion"));
     const oldest = Math.min(this.revision, ...revisions.filter((one) => one !== "").map(Number));
-    const hasValues = !isSecret(ref) || ![versions.before, versions.after].some(lacksValues);
+    const hasValues = ![versions.before, versions.after].some(lacksValues);
     if (hasValues && (await this.maySeeValues(ref, oldest))) return versions;
     return hideSecretValues(versions, await this.secretPast(ref, versions));
   }

@@ -3,10 +3,11 @@
 import { fieldAt, type JsonObject, objectAt, textAt } from "@keelson/api";
 import { encodeBase64, utf8 } from "@keelson/base";
 import { mapSecretValues, unrecordedValuesAnnotation, withField, withoutFields } from "@keelson/history";
-import { withoutPrivateKeys } from "./private-keys.ts";
+import { withoutPrivateKeys } from "@keelson/history/redaction";
 
 /** In the list of what is left out, a label has this before its name, and an annotation nothing. */
 const labelPrefix = "label:";
+const digestLength = 16;
 
 export class SecretValues {
   readonly #sha256: (text: string) => string;
@@ -19,7 +20,10 @@ export class SecretValues {
 
   /** For an object of any other kind. */
   withoutPrivateKeys(object: JsonObject): JsonObject {
-    return withoutPrivateKeys(object, this.#sha256);
+    return withoutPrivateKeys(
+      object,
+      (key) => `(private key ${this.#sha256(key).slice(0, digestLength)}, not recorded)`,
+    );
   }
 
   /** `recorded` is the Secret's previous version in the recording. */

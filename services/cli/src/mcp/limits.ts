@@ -29,8 +29,3 @@ export const shownPlanMsMax = 600_000;
 export const shownPlansMax = 16;
 /** An undo waits this long for the intended state. Clients commonly give up on a call after 60 s. */
 export const undoWaitSeconds = 30;
-
-/** A shorter value of a Secret, such as `true` or `5432`, is masked in a log only where it is a whole word. */
-export const substringCharsMin = 6;
-/** Outside logs, only values of this length are masked. A shorter one, such as `postgres`, is often an object's name too. */
-export const maskedInAnswerCharsMin = 12;

@@ -7,7 +7,6 @@ import { logCommand } from "../commands/history/log.ts";
 import { whyCommand } from "../commands/history/why.ts";
 import { kindOrObject, moment, namedObject, namespaceName, skipLines, word } from "./arguments.ts";
 import { changesMax } from "./limits.ts";
-import { SecretMask } from "./secret-mask.ts";
 import { framed, type Outcome, type Session, toolResult } from "./session.ts";
 
 /** The hints of a tool that changes nothing. */
@@ -33,14 +32,12 @@ what could not be checked. With a history, it also names the change behind a pro
   server.registerTool("why", { description, inputSchema, annotations: readOnly }, async (input, { mcpReq }) => {
     if (input.field !== undefined && input.object === undefined) return toolResult("field needs an object.", true);
     const { logs } = session.settings;
-    const mask = new SecretMask();
-    const { out, err, ...rest } = await session.run(whyCommand, {
-      flags: { namespace: input.namespace, all: input.all, logs: logs !== "none" },
+    const outcome = await session.run(whyCommand, {
+      flags: { namespace: input.namespace, all: input.all, logs: logs !== "none", "show-secrets": logs === "unmasked" },
       args: [input.object, input.field],
-      hooks: logs === "masked" ? { guardLogs: (api) => mask.guard(api) } : {},
       signal: mcpReq.signal,
     });
-    return pagedResult({ out: mask.maskAnswer(out), err: mask.maskAnswer(err), ...rest }, input.skipLines);
+    return pagedResult(outcome, input.skipLines);
   });
 }
 

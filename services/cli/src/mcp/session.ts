@@ -31,7 +31,7 @@ export type Invocation = {
   readonly flags: Flags;
   /** Those that are undefined are left out. */
   readonly args: readonly (string | undefined)[];
-  readonly hooks?: Pick<CommandContext, "guardLogs" | "reviewUndo">;
+  readonly hooks?: Pick<CommandContext, "reviewUndo">;
   /** A call that is cancelled while it waits for its turn does not start. */
   readonly signal: AbortSignal;
 };

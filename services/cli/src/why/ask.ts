@@ -12,7 +12,7 @@ import {
   type Report,
   type SavedState,
 } from "@keelson/history/examine";
-import type { CommandContext } from "../command.ts";
+import { SecretMask } from "@keelson/history/redaction";
 import type { Connection } from "../history/connection.ts";
 
 /** The problems of a scope. For one object in a cluster with a history, it also has the object's changes. */
@@ -28,11 +28,7 @@ type Latest = { readonly atMs?: number; readonly oldest: { readonly atMs?: numbe
 const candidatesMax = 500;
 
 /** Throws if the cluster cannot be reached, or if the object or the namespace is unknown to it and to its history. */
-export async function askWhy(
-  connection: Connection,
-  question: Question,
-  { guardLogs, ...logOptions }: LogOptions & { readonly guardLogs?: CommandContext["guardLogs"] },
-): Promise<Answer> {
+export async function askWhy(connection: Connection, question: Question, logOptions: LogOptions): Promise<Answer> {
   const latest = await latestOf(connection);
   const hasChanges = latest !== undefined && question.object !== undefined;
   const explanation = hasChanges ? await explanationOf(connection, question) : undefined;
@@ -42,12 +38,12 @@ export async function askWhy(
     saved,
     history: latest && connection,
     fallbackNamespace: connection.namespace,
+    mask: new SecretMask(),
   };
   try {
-    const api = guardLogs?.(connection.api) ?? connection.api;
-    const report = await examine({ api, clock: createNodeClock() }, question, options);
+    const report = await examine({ api: connection.api, clock: createNodeClock() }, question, options);
     if (report.missing !== undefined && explanation === undefined) throw await notFound(connection, report.missing);
-    return { report, explanation };
+    return { report, explanation: options.mask.maskAnswer(explanation) };
   } catch (error) {
     const isFormerKind = error instanceof AppError && error.code === "history.bad-request" && explanation !== undefined;
     if (isFormerKind) return { report: undefined, explanation };

@@ -2,7 +2,8 @@
 import { randomUUID } from "node:crypto";
 import type { JsonObject } from "@keelson/api";
 import { shellWord } from "@keelson/base";
-import { hideSecretValues, type PatchLine, patchLines, withoutBookkeeping } from "@keelson/history";
+import { builtinRef, type PatchLine, patchLines, withoutBookkeeping } from "@keelson/history";
+import { hideSensitive } from "@keelson/history/redaction";
 import { type Change, mergePatchBetween } from "@keelson/plan/child-process";
 import type { Headers } from "../cluster/api.ts";
 import { pathOf, type Target } from "../cluster/kinds.ts";
@@ -70,7 +71,7 @@ export function updateStep(target: Target, before: JsonObject, after: JsonObject
   return {
     verb: "update",
     target,
-    patch: patchLines(target.resource === "secrets" ? hideSecretValues(versions) : versions),
+    patch: patchLines(hideSensitive(builtinRef(target.resource, "", ""), versions)),
   };
 }
 

@@ -9,6 +9,7 @@ import {
   pageItemsDefault,
   type PastEvent,
 } from "@keelson/history";
+import { hidePrivateKeys } from "@keelson/history/redaction";
 import { orElse } from "../cluster/api.ts";
 import { latestItems } from "../cluster/latest-items.ts";
 import { type State, stateOf } from "../cluster/health.ts";
@@ -71,11 +72,12 @@ export const object: Operation<ObjectParameters, Summary> = (context, parameters
   poll(context, { at: parameters.at, intervalMs: 1_000 }, async (): Promise<Summary> => {
     const { user } = context;
     const { target } = parameters;
-    const { object: found, deletion, at } = await lastVersion(user, parameters);
+    const { object: whole, deletion, at } = await lastVersion(user, parameters);
+    const isSecret = target.resource === "secrets";
+    const found = isSecret ? whole : hidePrivateKeys(whole);
     const isLive = at === undefined;
     const isRunning = isLive && target.resource === "pods" && textAt(found, "status", "phase") === "Running";
     // People and tools repeat a Secret's values in its labels and annotations.
-    const isSecret = target.resource === "secrets";
     const labels = objectAt(isSecret ? mapSecretValues(found, () => "") : found, "metadata", "labels");
     const annotations = isSecret ? {} : objectAt(found, "metadata", "annotations");
     return {

@@ -50,6 +50,16 @@ export class ClusterReader {
     return { objects: [...this.#objects.values()], reads: [...this.#reads.values()], unreadable, kinds };
   }
 
+  /** The object as it was read, if it was. */
+  objectOf(ref: Read): JsonObject | undefined {
+    return this.#objects.get(keyOf(ref))?.object;
+  }
+
+  /** Replaces objects that were read with edited copies. */
+  replace(objects: readonly Found[]): void {
+    for (const found of objects) this.#objects.set(keyOf(found.ref), found);
+  }
+
   /** Whether exactly this read was made, with or without success. */
   hasTried(read: Read): boolean {
     return this.#reads.has(keyOf(read)) || this.#unreadable.has(keyOf(read));

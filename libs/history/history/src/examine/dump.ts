@@ -1,4 +1,5 @@
 // Says what was wrong with a cluster of which there is only a dump. What the dump lacks is reported as not known.
+import type { JsonObject } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import {
   diagnose,
@@ -10,11 +11,13 @@ import {
   type Unknown,
 } from "@keelson/findings";
 import { presentable, refKey, wantedLogs } from "@keelson/findings/internal";
-import { builtinRef, displayName, isCustom, resourceName } from "../object-ref.ts";
+import { builtinRef, displayName, isCustom, keyOfRef, resourceName } from "../object-ref.ts";
+import { SecretMask } from "../redaction/secret-mask.ts";
 import { type DiscoveredKind, kindNamed } from "./discovery.ts";
 import { type LogOptions, type Question, scopeOf } from "./examine.ts";
 import { dumpLogsMax, logRoundsMax } from "./limits.ts";
-import { unreadLogs } from "./read-logs.ts";
+import { maskLogLine, PodSecrets } from "./pod-secrets.ts";
+import { podOf, unreadLogs } from "./read-logs.ts";
 import { type Report, reportOf } from "./report.ts";
 import { chainsOf, rootCausesOf } from "./root-causes.ts";
 import { allLogsHint, enumerated } from "./wording.ts";
@@ -22,6 +25,8 @@ import { allLogsHint, enumerated } from "./wording.ts";
 /** The contents of a dump. */
 export type Dump = {
   readonly objects: readonly Found[];
+  /** Its Secrets with their values, by `NAMESPACE/NAME`. Those among `objects` have none. */
+  readonly secrets: ReadonlyMap<string, JsonObject>;
   /** The lists for which it is complete. */
   readonly reads: readonly Read[];
   readonly kinds: readonly DiscoveredKind[];
@@ -38,21 +43,35 @@ export type Dump = {
 export async function examineDump(
   dump: Dump,
   question: Question,
-  { readsLogs, readsAllLogs = false }: LogOptions,
+  { readsLogs, readsAllLogs = false, showsSecrets = false }: LogOptions,
 ): Promise<Report> {
   const logsMax = readsAllLogs ? Infinity : dumpLogsMax;
   const scope = scopeIn(dump, question);
   const logs: Log[] = [];
-  const input: Input = { objects: dump.objects, reads: dump.reads, kinds: dump.kinds, nowMs: dump.atMs, logs };
+  const objects = new Map(dump.objects.map((found) => [keyOfRef(found.ref), found]));
+  let input: Input = { objects: dump.objects, reads: dump.reads, kinds: dump.kinds, nowMs: dump.atMs, logs };
+  // Most dumps leave Secrets out. Their logs are read all the same, with what looks like a credential masked.
+  const mask = new SecretMask();
+  const secrets = new PodSecrets(async ({ namespace, name }) => {
+    const secret = showsSecrets ? undefined : dump.secrets.get(`${namespace}/${name}`);
+    return secret === undefined ? [] : [secret];
+  }, mask);
   const tried: LogRequest[] = [];
   const absent: LogRequest[] = [];
   let diagnosis = diagnose(input, scope);
+  const masked = await secrets.maskMessages(dump.objects, diagnosis);
+  if (masked.length > 0) {
+    for (const found of masked) objects.set(keyOfRef(found.ref), found);
+    input = { ...input, objects: [...objects.values()] };
+    diagnosis = diagnose(input, scope);
+  }
   for (let round = 0; readsLogs && round < logRoundsMax; round++) {
     const logsBefore = logs.length;
     for (const request of wantedLogs(input, scope, { diagnosis, tried })) {
       tried.push(request);
       const lines = logs.length < logsMax ? await dump.readLog(request) : undefined;
-      if (lines !== undefined) logs.push({ ...request, lines });
+      const own = await secrets.maskOf(objects.get(keyOfRef(podOf(request)))?.object ?? {});
+      if (lines !== undefined) logs.push({ ...request, lines: lines.map((line) => maskLogLine(line, own.mask)) });
       // Few dumps have the previous run, and it is wanted only of a container that is known to fail.
       else if (!request.isPrevious) absent.push(request);
     }
@@ -74,7 +93,9 @@ export async function examineDump(
     ...diagnosis.unknown.filter(({ reason, ref }) => reason !== "NotRead" || !missed.has(refKey(ref))),
   ];
   const problems = rootCausesOf(chainsOf(diagnosis.findings), []);
-  return reportOf({ ...diagnosis, unknown }, { scope, atMs: dump.atMs, problems, skipsLogs: !readsLogs });
+  return mask.maskAnswer(
+    reportOf({ ...diagnosis, unknown }, { scope, atMs: dump.atMs, problems, skipsLogs: !readsLogs }),
+  );
 }
 
 /** A dump has no context, so an object without a namespace is looked for in all. */

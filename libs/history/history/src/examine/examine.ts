@@ -1,6 +1,6 @@
 // Says what is wrong with any cluster: it reads what the model of findings asks for, then the logs that it asks for, and
 // adds the change behind each root cause where there is a history. It sends nothing but GET requests.
-import { AppError } from "@keelson/base";
+import { AppError, must } from "@keelson/base";
 import {
   diagnose,
   type Diagnosis,
@@ -16,10 +16,12 @@ import {
 import { wantedLogs } from "@keelson/findings/internal";
 import type { HistoryClient } from "../client.ts";
 import { builtinRef, keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { SecretMask } from "../redaction/secret-mask.ts";
 import { changesBehind, findingsFromPast } from "./changes-behind.ts";
 import { ClusterReader, forbidden } from "./cluster-reader.ts";
 import { discover, kindNamed, type Served } from "./discovery.ts";
 import { clusterLogsMax, logRoundsMax, logsMsMax, namespaceLogsMax, roundsMax } from "./limits.ts";
+import { liveSecrets, type PodMask, PodSecrets } from "./pod-secrets.ts";
 import { podOf, readLogs, unreadLogs } from "./read-logs.ts";
 import { type Report, reportOf } from "./report.ts";
 import { type Access, Requests } from "./requests.ts";
@@ -41,6 +43,8 @@ export type LogOptions = {
   readonly readsLogs: boolean;
   /** Lifts the limits on the number of logs, and on the time for all of them. */
   readonly readsAllLogs?: boolean;
+  /** The values of a pod's Secrets are not masked in what it has written, and no Secret needs to be readable. */
+  readonly showsSecrets?: boolean;
 };
 
 /** How a cluster is examined. */
@@ -51,6 +55,8 @@ export type ExamineOptions = LogOptions & {
   readonly history?: HistoryClient | undefined;
   /** The namespace that is examined instead of all, if the caller may not list the pods of all. */
   readonly fallbackNamespace?: string | undefined;
+  /** It learns the values that the report masks, for a caller that adds other text about the same pods. */
+  readonly mask?: SecretMask;
 };
 
 /**
@@ -60,7 +66,7 @@ export type ExamineOptions = LogOptions & {
 export async function examine(access: Access, question: Question, options: ExamineOptions): Promise<Report> {
   const requests = new Requests(access);
   const served = await discover(requests);
-  const { saved, history } = options;
+  const { saved, history, mask = new SecretMask() } = options;
   const reader = new ClusterReader(requests, served, saved);
   // The time is taken first. After a long read, what was read early would seem to have stalled meanwhile.
   const atMs = saved?.atMs ?? requests.nowMs();
@@ -68,10 +74,11 @@ export async function examine(access: Access, question: Question, options: Exami
   const scope = await narrowed(reader, asked, options.fallbackNamespace);
   await reader.read(firstReads(served, scope).filter((read) => !reader.hasTried(read)));
 
-  const plain = await settle(reader, scope, { nowMs: atMs });
+  const secrets = options.showsSecrets === true ? undefined : new PodSecrets(liveSecrets(requests, history), mask);
+  const plain = await settleMasked(reader, scope, { nowMs: atMs, secrets });
   const readsLogs = options.readsLogs && saved === undefined;
   const skipsLogs = !readsLogs && logsWorthReading({ ...reader.input, nowMs: atMs }, scope, plain).length > 0;
-  const examination = { requests, reader, scope, nowMs: atMs, readsAllLogs: options.readsAllLogs ?? false };
+  const examination = { requests, reader, scope, secrets, nowMs: atMs, readsAllLogs: options.readsAllLogs ?? false };
   const { diagnosis, skippedLogs } = readsLogs
     ? await withLogs(plain, examination)
     : { diagnosis: plain, skippedLogs: [] };
@@ -90,20 +97,21 @@ export async function examine(access: Access, question: Question, options: Exami
   ];
   const subject = [...diagnosis.subject, ...fromPast.map(({ id }) => id)];
   const { unreadable } = reader.input;
-  return {
+  return mask.maskAnswer({
     ...reportOf(
       { ...diagnosis, findings, subject, unknown },
       { scope, atMs, problems, skipsLogs, skippedLogs, unreadable },
     ),
     hasHistory: history !== undefined,
     missing: [namedBy(scope)].find((ref) => ref !== undefined && reader.isMissing(ref)),
-  };
+  });
 }
 
 type Examination = {
   readonly requests: Requests;
   readonly reader: ClusterReader;
   readonly scope: Scope;
+  readonly secrets: PodSecrets | undefined;
   readonly nowMs: number;
   readonly readsAllLogs: boolean;
 };
@@ -114,17 +122,22 @@ type Examination = {
  */
 async function withLogs(
   plain: Diagnosis,
-  { requests, reader, scope, nowMs, readsAllLogs }: Examination,
+  { requests, reader, scope, secrets, nowMs, readsAllLogs }: Examination,
 ): Promise<{ readonly diagnosis: Diagnosis; readonly skippedLogs: readonly ObjectRef[] }> {
   const logsMax = readsAllLogs ? Infinity : scope.type === "all" ? clusterLogsMax : namespaceLogsMax;
   const logs: Log[] = [];
   const unknown: Unknown[] = [];
   let tried: readonly LogRequest[] = [];
   let diagnosis = plain;
+  const budgetMs = readsAllLogs ? Infinity : logsMsMax;
+  const maskOf =
+    secrets &&
+    ((pod: ObjectRef): Promise<PodMask> =>
+      secrets.maskOf(must(reader.objectOf(pod), "a log is wanted only of a known pod")));
   for (let round = 0; round < logRoundsMax; round++) {
     const wanted = wantedLogs({ ...reader.input, nowMs }, scope, { diagnosis, tried });
     const room = Math.max(0, logsMax - tried.length);
-    const read = await readLogs(requests, wanted.slice(0, room), readsAllLogs ? Infinity : logsMsMax);
+    const read = await readLogs(requests, wanted.slice(0, room), { budgetMs, maskOf });
     tried = [...tried, ...wanted];
     logs.push(...read.logs);
     unknown.push(...read.unknown);
@@ -194,6 +207,19 @@ function firstReads({ kinds }: Served, scope: Scope): readonly Read[] {
   const isNamespaced = ({ group, resource }: Read): boolean =>
     kinds.some((kind) => kind.namespaced && kind.group === group && kind.resource === resource);
   return [builtinRef("namespaces", "", namespace), ...lists.filter(isNamespaced)];
+}
+
+/** A finding quotes only the beginning of a message, and half a value cannot be masked. So the messages are masked first. */
+async function settleMasked(
+  reader: ClusterReader,
+  scope: Scope,
+  { nowMs, secrets }: Pick<Examination, "nowMs" | "secrets">,
+): Promise<Diagnosis> {
+  const unmasked = await settle(reader, scope, { nowMs });
+  const masked = (await secrets?.maskMessages(reader.input.objects, unmasked)) ?? [];
+  if (masked.length === 0) return unmasked;
+  reader.replace(masked);
+  return settle(reader, scope, { nowMs });
 }
 
 /** Runs the model until it misses nothing. What it still misses after the last round, it reports as unknown. */

@@ -5,29 +5,53 @@ import type { Log, LogRequest, Unknown } from "@keelson/findings";
 import { isMissingLog, presentable } from "@keelson/findings/internal";
 import { builtinRef, type ObjectRef } from "../object-ref.ts";
 import { getsAtOnce, logMsMax } from "./limits.ts";
+import { maskLogLine, type PodMask } from "./pod-secrets.ts";
 import type { Answer, Requests } from "./requests.ts";
 
 /** The logs that could be read, and at most one statement about those that could not. */
 export type LogsRead = { readonly logs: readonly Log[]; readonly unknown: readonly Unknown[] };
 
-/** Reads the logs in the given order. No request starts after `budgetMs`. */
-export async function readLogs(requests: Requests, wanted: readonly LogRequest[], budgetMs: number): Promise<LogsRead> {
+export type ReadLogsOptions = {
+  /** No request starts after this time. */
+  readonly budgetMs: number;
+  /** Undefined if the user has asked to see the values of Secrets. */
+  readonly maskOf: ((pod: ObjectRef) => Promise<PodMask>) | undefined;
+};
+
+/** Reads the logs in the given order. The log of a pod whose Secrets cannot be read is left out. */
+export async function readLogs(
+  requests: Pick<Requests, "clock" | "text">,
+  wanted: readonly LogRequest[],
+  { budgetMs, maskOf }: ReadLogsOptions,
+): Promise<LogsRead> {
   const endMs = requests.clock.monoMs() + budgetMs;
   const forbiddenIn = new Set<string>();
   const logs: Log[] = [];
+  const masked = new Map<LogRequest, readonly string[]>();
   const failures: { readonly request: LogRequest; readonly reason: string }[] = [];
   const readOne = async (request: LogRequest): Promise<Answer<string>> => {
     if (forbiddenIn.has(request.namespace)) return { ok: false, status: 403, message: "" };
     if (requests.clock.monoMs() > endMs) return { ok: false, status: 0, message: "the other logs took too long" };
     const answer = await requests.text(targetOf(request), { timeoutMs: logMsMax, bytesMax: request.limitBytes });
     if (!answer.ok && answer.status === 403) forbiddenIn.add(request.namespace);
+    if (!answer.ok || maskOf === undefined || answer.body === "") return answer;
+    const { mask, unreadable } = await maskOf(podOf(request));
+    if (unreadable !== undefined) return { ok: false, status: 409, message: withheldBecauseOf(unreadable) };
+    // A line that the limit has cut may end in the first half of a value, which would not be recognized.
+    const isCut = utf8(answer.body).length >= request.limitBytes;
+    const lines = linesOf(isCut ? answer.body.slice(0, answer.body.lastIndexOf("\n") + 1) : answer.body);
+    masked.set(
+      request,
+      lines.map((line) => maskLogLine(line, mask)),
+    );
     return answer;
   };
   const answers = await inParallel(wanted, readOne, getsAtOnce);
   for (const [index, answer] of answers.entries()) {
     const request = wanted[index] as LogRequest;
     const { namespace, pod, container, isPrevious } = request;
-    if (answer.ok) logs.push({ namespace, pod, container, isPrevious, lines: linesOf(answer.body) });
+    if (answer.ok)
+      logs.push({ namespace, pod, container, isPrevious, lines: masked.get(request) ?? linesOf(answer.body) });
     const reason = whyIncomplete(request, answer);
     if (reason !== undefined) failures.push({ request, reason });
   }
@@ -38,6 +62,10 @@ export async function readLogs(requests: Requests, wanted: readonly LogRequest[]
       `could not be read: ${failures[0]?.reason}`,
     ),
   };
+}
+
+function withheldBecauseOf(secret: string): string {
+  return `they may hold values of Secrets, and ${secret} cannot be read to mask them (keelson why --show-secrets reads them)`;
 }
 
 function whyIncomplete({ isPrevious, limitBytes }: LogRequest, answer: Answer<string>): string | undefined {

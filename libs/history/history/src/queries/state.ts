@@ -7,6 +7,7 @@ import { displayName, keyOfRef, type ObjectRef, refOfKind } from "../object-ref.
 import { isSecret, mapSecretValues, withoutCopies } from "../presentation.ts";
 import type { Found, FoundPage, Reader } from "../reader.ts";
 import { lacksValues } from "../recording/unrecorded-values.ts";
+import { withoutPrivateKeys } from "../redaction/private-keys.ts";
 import { oldSecretsPermission, withheldError } from "../withheld.ts";
 
 export type StoredObject = { readonly ref: ObjectRef; readonly object: JsonObject };
@@ -37,7 +38,8 @@ export async function state(
 
 /** The whole object of the reader's revision, in a form that an API server can serve. */
 export async function storedObject(reader: Reader, { ref, object }: StoredObject): Promise<StoredObject> {
-  const hasValues = !(isSecret(ref) && lacksValues(object)) && (await reader.maySeeValues(ref));
+  if (!isSecret(ref)) return { ref, object: reader.showsSecrets ? object : withoutPrivateKeys(object) };
+  const hasValues = !lacksValues(object) && (await reader.maySeeValues(ref));
   if (hasValues) return { ref, object };
   if (reader.showsSecrets && !lacksValues(object))
     throw new AppError("history.forbidden", `the earlier values of ${displayName(ref)} need ${oldSecretsPermission}`);

@@ -4,7 +4,7 @@ import { changeOf } from "../change.ts";
 import { relatedObjectsMax, undoObjectsMax } from "../limits.ts";
 import { whyLost } from "../lost-version.ts";
 import { uidOf } from "../owners.ts";
-import { hideSecretValues, isSecret } from "../presentation.ts";
+import { hideSensitive } from "../presentation.ts";
 import { rowsOfLastObject } from "../queries/blame.ts";
 import { commandChanges, loadRevision } from "../queries/show.ts";
 import { startsDeletion } from "../queries/why.ts";
@@ -53,7 +53,7 @@ export async function planUndoCommand(reader: Reader, revision: number, options:
 
 /** A client asks for the values of Secrets in order to write them back. What it shows of the plan must not have them. */
 function withoutSecretValues(change: LoadedChange): LoadedChange {
-  return isSecret(change.row.ref) ? { ...change, ...hideSecretValues(change) } : change;
+  return { ...change, ...hideSensitive(change.row.ref, change) };
 }
 
 /** The removal of an object that was marked for deletion stands for the request that marked it. */

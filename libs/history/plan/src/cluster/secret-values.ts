@@ -1,15 +1,13 @@
 // Removes from a report the values of the change's Secrets, where another object or a message repeats them: a chart may put
 // one password into a Secret and into a connection string, and a webhook may quote what it rejects.
-import { type JsonObject, objectAt, resourceId, textAt } from "@keelson/api";
-import { decodeBase64Loose, encodeBase64, text, utf8 } from "@keelson/base";
+import { type JsonObject, resourceId } from "@keelson/api";
+import { SecretMask, substringCharsMin } from "@keelson/history/redaction";
 import type { ChangedField, Report } from "../report.ts";
 import { mapFields } from "../short-values.ts";
 import type { Write } from "./dry-runs.ts";
 import type { Scenario } from "./scenario.ts";
 import { caveatAbout } from "./tools/tool.ts";
 
-/** A shorter value, such as `admin` or `5432`, would be found in ordinary text. */
-const secretCharsMin = 6;
 /** These fields of a report hold free text. */
 const textFields: ReadonlySet<string> = new Set(["message", "before", "after"]);
 const hidden = "(hidden)";
@@ -17,48 +15,22 @@ const hidden = "(hidden)";
 /** This matches the password in a URL, wherever that has come from. */
 const urlPassword = /(:\/\/[^\s:/@"]{0,256}:)[^\s/@"]{1,1024}(?=@)/g;
 
-/** A shorter line of a value with several is not looked for by itself. */
-const lineCharsMin = 16;
-
-/** Returns the report with `(hidden)` for each value that the written or substituted Secrets have or had, plain or encoded. */
+/** Returns the report with `(hidden)` for each value that the written or substituted Secrets have or had, and no private key. */
 export function withoutSecretValues(whole: Report, { writes, substituted }: Scenario): Report {
   const unread = substituted.filter(({ live }) => live === undefined);
   const report = unread.length === 0 ? whole : withoutTexts(whole, unread);
   const secrets = [...writes, ...substituted].filter(({ type }) => resourceId(type) === "secrets");
-  const values = new Set(
-    secrets.flatMap(({ live, wanted }) => [live, wanted].flatMap((one) => valuesOf(one as JsonObject))),
-  );
   // A user's name such as `postgres` is often part of the objects' names, which are no secret.
   const names = writes.map(({ type, namespace, name }) => `${type.kind.toLowerCase()}/${name} ${namespace}`).join(" ");
-  const spellings = [...values]
-    .filter((value) => value.length >= secretCharsMin && !names.includes(value))
-    .flatMap((value) => [
-      value,
-      JSON.stringify(value).slice(1, -1),
-      encodeBase64(utf8(value)),
-      encodeURIComponent(value.toWellFormed()),
-    ]);
-  const longestFirst = [...new Set(spellings)].toSorted((a, b) => b.length - a.length);
+  const mask = new SecretMask(hidden);
+  const isPublic = (value: string): boolean => value.length < substringCharsMin || names.includes(value);
+  for (const secret of secrets.flatMap(({ live, wanted }) => [live, wanted]))
+    mask.learn(secret as JsonObject, isPublic);
   const replace = (key: string, value: unknown): unknown =>
     typeof value === "string" && textFields.has(key)
-      ? longestFirst
-          .reduce((rest, secret) => rest.replaceAll(secret, hidden), value)
-          .replaceAll(urlPassword, `$1${hidden}`)
+      ? mask.maskText(value, substringCharsMin).replaceAll(urlPassword, `$1${hidden}`)
       : value;
   return JSON.parse(JSON.stringify(report, replace)) as Report;
-}
-
-function valuesOf(secret: JsonObject | undefined): readonly string[] {
-  const read = (field: string) => Object.keys(objectAt(secret, field)).map((key) => textAt(secret, field, key));
-  const decoded = read("data").map((value) => text(decodeBase64Loose(value) ?? utf8(value)));
-  return [...decoded, ...read("stringData")].flatMap((value) => [
-    value,
-    value.trim(),
-    ...value
-      .split("\n")
-      .map((line) => line.trim())
-      .filter(({ length }) => length >= lineCharsMin),
-  ]);
 }
 
 /** Values that could not be read may be in any text. This hides all but images, resources and replicas, and what messages quote. */

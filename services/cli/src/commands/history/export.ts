@@ -1,5 +1,6 @@
 // `keelson export`: writes a piece of the history to a file that the other commands open with --file.
 import { type ChangeRecord, isResource, type Retention, type StoredObject } from "@keelson/history";
+import { withoutPrivateKeys } from "@keelson/history/redaction";
 import { writeExport } from "../../history/export-file.ts";
 import { backupFlags, historyCommand, namespaceFlag, recordingFlags } from "../../history/history-command.ts";
 import { printLimits } from "../../history/recording-limits.ts";
@@ -8,7 +9,7 @@ export const exportCommand = historyCommand({
   name: "export",
   summary: "save a piece of the history as a file that opens without a cluster",
   usage: "[--since WHEN] [--until WHEN] [-o FILE]",
-  description: `The file holds the objects at --since and every change after it, except renewals of Leases. The values of Secrets are left out.
+  description: `The file holds the objects at --since and every change after it, except renewals of Leases. The values of Secrets, and private keys, are left out.
 Open it with --file in log, show, diff, blame, why, events, replay, at, fork and dashboard.`,
   flags: {
     ...namespaceFlag,
@@ -38,7 +39,8 @@ Open it with --file in log, show, diff, blame, why, events, replay, at, fork and
         for await (const entry of connection.items<StoredObject | ChangeRecord>(resource, { ...range, limit: 500 })) {
           if (!isWanted(entry)) continue;
           counts[count]++;
-          yield entry;
+          // An API server of release 0.8 or earlier leaves private keys in.
+          yield entry.object === undefined ? entry : { ...entry, object: withoutPrivateKeys(entry.object) };
         }
       }
     }

@@ -16,6 +16,11 @@ const flags = {
   ...scopeFlags,
   logs: { kind: "bool", default: true, help: "read the last lines of the logs that may explain a problem" },
   "all-logs": { kind: "bool", default: false, help: "read a log of every workload, however many there are" },
+  "show-secrets": {
+    kind: "bool",
+    default: false,
+    help: "quote logs without masking the values of their pods' Secrets",
+  },
   "exit-code": {
     kind: "bool",
     default: false,
@@ -92,9 +97,9 @@ async function explainDump({ values, args, output }: Omit<WhyRun, "connection">)
   return values["exit-code"] ? exitCodes[report.health] : 0;
 }
 
-function logOptionsOf({ logs, "all-logs": readsAllLogs }: WhyRun["values"]): LogOptions {
+function logOptionsOf({ logs, "all-logs": readsAllLogs, "show-secrets": showsSecrets }: WhyRun["values"]): LogOptions {
   if (readsAllLogs && !logs) throw new AppError("cli.usage", "--all-logs cannot be combined with --no-logs");
-  return { readsLogs: logs, readsAllLogs };
+  return { readsLogs: logs, readsAllLogs, showsSecrets };
 }
 
 async function explainField(run: WhyRun, object: string, field: string): Promise<void> {
@@ -117,11 +122,7 @@ async function explainProblems(run: WhyRun, object: string | undefined): Promise
     import("../../why/ask.ts"),
     import("../../why/render-report.ts"),
   ]);
-  const { report, explanation } = await askWhy(
-    connection,
-    { object, namespace },
-    { ...logOptionsOf(values), guardLogs: run.context.guardLogs },
-  );
+  const { report, explanation } = await askWhy(connection, { object, namespace }, logOptionsOf(values));
   await printLimits(connection, output, ...extentsOf(report, connection));
   const steps = explanation?.steps.filter(({ isReport }) => values.all || !isReport) ?? [];
   if (output.isJson) output.json({ ...report, ...(explanation && { ...explanation, steps }) });

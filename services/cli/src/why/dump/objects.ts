@@ -46,6 +46,7 @@ export class DumpObjects {
   /** The files with objects that come from a cluster, and the file of each object that is only a manifest. */
   readonly #storedPaths = new Set<string>();
   readonly #manifests: string[] = [];
+  readonly #secrets = new Map<string, JsonObject>();
   #count = 0;
 
   constructor() {
@@ -111,6 +112,11 @@ export class DumpObjects {
     const { kind } = collection;
     this.#count++;
     this.clock.see(kind.kind, object);
+    // No pod uses a release of Helm, and those are most of the bytes.
+    if (kind.kind === "Secret" && kind.group === "" && stringAt(object, "type") !== "helm.sh/release.v1") {
+      const name = `${stringAt(object, "metadata", "namespace")}/${stringAt(object, "metadata", "name")}`;
+      this.#secrets.set(name, { data: object["data"], stringData: object["stringData"] });
+    }
     collection.entries.push({ object: strip(kind, { ...object, kind: kind.kind }, this.#shared), doubtfulPath });
     if (kind.version === "" && stringAt(object, "metadata", "namespace") !== "")
       collection.kind = { ...kind, namespaced: true };
@@ -153,7 +159,7 @@ export class DumpObjects {
   }
 
   /** The objects and kinds, the lists that the dump answers, and for each manifest that is left out its file. */
-  contents(): Pick<Dump, "objects" | "kinds" | "reads"> & { readonly manifests: readonly string[] } {
+  contents(): Pick<Dump, "objects" | "secrets" | "kinds" | "reads"> & { readonly manifests: readonly string[] } {
     const collections = [...this.#collections.values()];
     const isKept = ({ doubtfulPath }: Entry): boolean =>
       doubtfulPath === undefined || this.#storedPaths.has(doubtfulPath);
@@ -182,7 +188,7 @@ export class DumpObjects {
         knowsNamespaces && listedIn.size > 0 && namespaces.values().every((name) => listedIn.has(name));
       return (isEverywhere ? [""] : [...listedIn]).map((namespace) => ({ group, resource, namespace, name: "" }));
     });
-    return { objects, reads, kinds: collections.map(({ kind }) => kind), manifests };
+    return { objects, secrets: this.#secrets, reads, kinds: collections.map(({ kind }) => kind), manifests };
   }
 }
 
