@@ -1,7 +1,8 @@
 // Versions of an object whose contents the history no longer has. A placeholder with only a name stands for each, and
 // nothing may take it for the object: not an undo, a blame or a fork.
 import { fieldAt, type JsonObject, objectAt } from "@keelson/api";
-import type { ObjectRef } from "./object-ref.ts";
+import { AppError } from "@keelson/base";
+import { displayName, type ObjectRef } from "./object-ref.ts";
 
 /** `unreadable`: it cannot be decrypted, because its key has been removed, or cannot be decoded. */
 export type Lost = "erased" | "expired" | "unreadable";
@@ -35,6 +36,16 @@ function unmarked(object: JsonObject): Lost | undefined {
   const isBare =
     Object.keys(object).length === 1 && Object.keys(objectAt(object, "metadata")).join() === "resourceVersion";
   return isBare ? "unreadable" : undefined;
+}
+
+export function isErased(object: JsonObject | undefined): boolean {
+  return whyLost(object) === "erased";
+}
+
+/** Throws AppError `history.compacted`, for a query that has no answer without the version's contents. */
+export function requireNotErased(ref: ObjectRef, version: JsonObject): void {
+  if (isErased(version))
+    throw new AppError("history.compacted", `the contents of ${displayName(ref)} at that time ${lostText.erased}`);
 }
 
 /** The `kind` and `apiVersion` of a Secret or a ConfigMap, which alone are well-formed with nothing but a name. */

@@ -19,7 +19,7 @@ export { History } from "./history.ts";
 export { withField, withoutFields } from "./json.ts";
 export { indexBytesDefault, pageItemsDefault, pageItemsMax } from "./limits.ts";
 export type { Lost } from "./lost-version.ts";
-export { bareTypeOf, lostText, placeholderOf, whyLost } from "./lost-version.ts";
+export { bareTypeOf, lostText, placeholderOf, requireNotErased, whyLost } from "./lost-version.ts";
 export type { ObjectRef, ResourceRef } from "./object-ref.ts";
 export {
   builtinRef,

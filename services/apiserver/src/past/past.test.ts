@@ -181,7 +181,9 @@ describe("with RBAC", () => {
     await write("PATCH", `${maps}/m`, { data: { password: null } });
     await write("POST", `${historyRoot}/erasures?object=cm/m&namespace=default`);
     for (const path of resumptions(maps, created)) expect(await read(path, {}), path).toContain(gone);
-    const { headers } = await test.send({ path: `${exactly(maps, created)}&labelSelector=app` });
+    expect((await test.send({ path: `${exactly(maps, created)}&labelSelector=app` })).code).toBe(409);
+    const { headers, text } = await test.send({ path: `${exactly(maps, created)}&skipErased=true` });
+    expect(text()).not.toContain('"name":"m"');
     expect(String(headers["warning"])).toContain("erased");
   });
 

@@ -12,6 +12,7 @@ import { type Answer, answerFailure, answerObject } from "../request/answer.ts";
 import { formFor } from "../request/negotiate.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import type { ApiserverWorld } from "../world.ts";
+import { judgeErased } from "./erased-versions.ts";
 import { listBytes, type ListMetadata, partialMetadata } from "./forms.ts";
 import type { HooksOf } from "./kind-hooks.ts";
 import { listChunks } from "./list-chunks.ts";
@@ -86,6 +87,8 @@ export async function readRequestedPage(
   const read =
     token === undefined ? await readPage(parts, wanted, request) : await readNextPage(parts, token.token, request);
   if (!read.ok) return read;
+  const lacking = judgeErased(context, read.value, selector.value);
+  if (lacking !== undefined) return { ok: false, status: lacking };
   if (isExact) context.warnings.push(...pastWarningsOf(kind, read.value));
   const { revision, next, remaining } = read.value;
   const metadata: ListMetadata = {

@@ -64,6 +64,8 @@ export type Page = {
   readonly remaining: number | undefined;
   /** With `past`: why the contents of objects are lost, also of those that the selector might have matched. */
   readonly lost?: ReadonlySet<Lost>;
+  /** With `past`: the keys of the objects that are left out, because their version of that revision is erased. */
+  readonly erased?: readonly string[];
 };
 
 /** The resource version semantics of a list without a continue token. */
@@ -199,6 +201,7 @@ async function pageFromStore(parts: ReadStateParts, request: PageRequest, atRevi
   const end = isOne ? utf8(`${named}\0`) : prefixRange(prefix).end;
   const found: CachedObject[] = [];
   const lost = new Set<Lost>();
+  const erased: string[] = [];
   let from = utf8(isOne ? named : prefix + request.start);
   let revision = atRevision;
   for (;;) {
@@ -207,19 +210,23 @@ async function pageFromStore(parts: ReadStateParts, request: PageRequest, atRevi
     for (const [index, entry] of read.entries.entries()) {
       if (request.limit > 0 && found.length === request.limit) {
         const remaining = read.isUncounted === true ? undefined : read.count - index;
-        return { revision, objects: found, next: nextStart(prefix, found), remaining, lost };
+        return { revision, objects: found, next: nextStart(prefix, found), remaining, lost, erased };
       }
       // A controller would take what is left of an erased version for the object. Only `past` marks it as lost.
       if (atRevision !== 0 && isErasedValue(entry.value))
         throw new AppError("store.compacted", `revision ${revision} has an erased version`);
       const object = new CachedObject(entry.key, entry.value, entry.modRevision, entry.createRevision);
       const whyIsLost = request.past && whyLost(object.transient as JsonObject);
+      if (whyIsLost === "erased") {
+        erased.push(text(entry.key));
+        continue;
+      }
       if (whyIsLost !== undefined) lost.add(whyIsLost);
       if (request.selector.matches(object)) found.push(object);
     }
     const last = read.entries.at(-1);
     if (last === undefined || read.count <= read.entries.length)
-      return { revision, objects: found, next: undefined, remaining: 0, lost };
+      return { revision, objects: found, next: undefined, remaining: 0, lost, erased };
     from = new Uint8Array([...last.key, 0]);
   }
 }

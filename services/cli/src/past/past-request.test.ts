@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { pastRequestOf } from "./past-request.ts";
 
-const exact = "resourceVersion=7&resourceVersionMatch=Exact";
+const exact = "resourceVersion=7&resourceVersionMatch=Exact&skipErased=true";
 const named = (list: string, name: string) => ({
   kind: "get",
   name,
@@ -12,7 +12,7 @@ const named = (list: string, name: string) => ({
 test.each([
   ["/api/v1/namespaces/d/pods?limit=500", { kind: "list", target: `/api/v1/namespaces/d/pods?limit=500&${exact}` }],
   ["/api/v1/pods?resourceVersion=0", { kind: "list", target: `/api/v1/pods?${exact}` }],
-  ["/api/v1/pods?continue=abc&limit=2", { kind: "list", target: "/api/v1/pods?continue=abc&limit=2" }],
+  ["/api/v1/pods?continue=abc&limit=2", { kind: "list", target: "/api/v1/pods?continue=abc&limit=2&skipErased=true" }],
   ["/api/v1/namespaces", { kind: "list", target: `/api/v1/namespaces?${exact}` }],
   ["/api/v1/nodes/n1", named("/api/v1/nodes", "n1")],
   ["/api/v1/namespaces/d", named("/api/v1/namespaces", "d")],

@@ -46,6 +46,8 @@ export function pastRequestOf(method: string, url: string, revision: number): Pa
     query.set("resourceVersion", String(revision));
     query.set("resourceVersionMatch", "Exact");
   }
+  // kubectl shows the warning that names them.
+  query.set("skipErased", "true");
   if (isWatch) query.delete("limit");
   const target = `${list}?${query.toString()}`;
   if (isWatch) return { kind: "watch", target: hasObjects ? target : undefined, hasBookmark };

@@ -44,8 +44,8 @@ export const twinBugs: readonly PlantedBug[] = [
     seed: 106,
     finder: "twins",
     file: "libs/history/history/src/undo/planner.ts",
-    find: "(isSnapshot(ref) && whyLost(stored) === undefined)",
-    replace: "false",
+    find: " || isSnapshot(ref)) && whyLost(stored)",
+    replace: ") && whyLost(stored)",
   },
   {
     name: "undo-deletes-replacement",

@@ -1,5 +1,6 @@
 // Collects the changes of the objects that a problem depends on, reduced to the fields that could matter.
 import { isTerminating } from "@keelson/api";
+import { isErased } from "../lost-version.ts";
 import { keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { type Versions, withoutBookkeeping } from "../presentation.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
@@ -63,6 +64,8 @@ async function stepsOfDependency(reader: Reader, { ref, weigh }: Dependency): Pr
   for (const [change, effect] of effectsOf(changes)) {
     // Controllers create objects as they are told, and whoever told them is found at the owner.
     if (effect.before === undefined && change.row.isByComponent) continue;
+    // An erased version shows no edit, and none that could be tried without it.
+    if (isErased(effect.before) || isErased(effect.after)) continue;
     const { before, after } = await reader.present(change.row.ref, effect);
     const [old, now] = [before, after].map((object) => object && withoutBookkeeping(object, { hasStatus: false }));
     const weighed = (old && now ? editsOf(old, now) : editsOf(before, after)).flatMap((edit) => {

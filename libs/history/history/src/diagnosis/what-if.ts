@@ -2,6 +2,7 @@
 import { isStored, type JsonObject, textAt } from "@keelson/api";
 import { isFinished, type Read, replicasOf, type ServedKind, templatePathOf } from "@keelson/findings";
 import { plainRef } from "../change.ts";
+import { isErased } from "../lost-version.ts";
 import { builtinRef, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";
 import type { Found, Reader } from "../reader.ts";
@@ -47,7 +48,10 @@ export class WhatIf {
   async get(ref: ObjectRef): Promise<JsonObject | undefined> {
     if (ref.name === "") return undefined;
     if (!(await this.#reader.mayGet(ref))) this.#isPartial = true;
-    return this.#earlier(ref, await this.#present(ref));
+    const present = await this.#present(ref);
+    if (!isErased(present)) return this.#earlier(ref, present);
+    this.#isPartial = true;
+    return undefined;
   }
 
   /** All objects of a resource in a namespace, or in all of them. */
@@ -59,7 +63,8 @@ export class WhatIf {
   async read({ namePrefix = "", ...ref }: Read): Promise<Listed> {
     if (ref.name !== "") {
       const object = await this.get(ref);
-      return { found: object === undefined ? [] : [{ ref, object }], isWhole: await this.#reader.mayGet(ref) };
+      const isWhole = (await this.#reader.mayGet(ref)) && !isErased(await this.#present(ref));
+      return { found: object === undefined ? [] : [{ ref, object }], isWhole };
     }
     const { found, isWhole } = await this.#list({ ...ref, name: namePrefix });
     if (!isResource(ref, "pods") || this.#undone.length === 0) return { found, isWhole };
@@ -95,8 +100,12 @@ export class WhatIf {
     const prefix = keyOfRef(start);
     const reading = this.#reads.lists.get(prefix) ?? this.#reader.list(start, listedObjectsMax);
     this.#reads.lists.set(prefix, reading);
-    const listed = await reading;
-    const isWhole = listed.length < listedObjectsMax && (await this.#reader.mayRead({ ...start, name: "" }));
+    const all = await reading;
+    const listed = all.filter(({ object }) => !isErased(object));
+    const isWhole =
+      all.length < listedObjectsMax &&
+      listed.length === all.length &&
+      (await this.#reader.mayRead({ ...start, name: "" }));
     if (!isWhole) this.#isPartial = true;
     const changed = this.#undone.map(({ change }) => change.row).filter(({ key }) => key.startsWith(prefix));
     if (changed.length === 0) return { found: listed, isWhole };

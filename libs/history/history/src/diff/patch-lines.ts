@@ -1,6 +1,7 @@
 // Shows the difference between two versions of an object like a unified diff of their YAML. The context of a change is
 // the chain of its parents, and the key of each list item on the way.
 import { type JsonValue } from "@keelson/api";
+import { lostText, whyLost } from "../lost-version.ts";
 import type { Versions } from "../presentation.ts";
 import { fieldChanges, type Pair, pairsOf } from "./field-changes.ts";
 import type { Path } from "./path.ts";
@@ -12,6 +13,9 @@ export type PatchLine = { readonly mark: " " | "-" | "+"; readonly text: string 
 const contextLines = 2;
 
 export function patchLines({ before, after }: Versions): readonly PatchLine[] {
+  // Beside a lost version every field would seem to change.
+  const lost = whyLost(before) ?? whyLost(after);
+  if (lost !== undefined) return [{ mark: " ", text: `# not known: the contents of a version ${lostText[lost]}` }];
   return (pairsOf(before ?? {}, after ?? {}) ?? []).flatMap((pair) => pairLines(pair, [], ""));
 }
 

@@ -96,7 +96,7 @@ class CopySearch {
   }
 
   result(): Copies {
-    return { copies: [...this.#copies.values()], isComplete: this.#isComplete };
+    return { copies: [...this.#copies.values()], isComplete: this.#isComplete && this.#reader.lastWithheld === 0 };
   }
 
   async #searchState(resource: ObjectRef | undefined, namespace: string): Promise<void> {

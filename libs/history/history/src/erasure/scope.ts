@@ -1,9 +1,10 @@
 // Decides whose past an erasure covers: the named object's, and that of every object that it controls or controlled,
 // directly or through others. Owners are matched by name, because an erasure covers all objects that ever had a name.
 import { controllerReference, isStored, type JsonObject, textAt } from "@keelson/api";
+import { AppError } from "@keelson/base";
 import { isLease } from "../heartbeats.ts";
 import { readBatch } from "../limits.ts";
-import { builtinRef, isResource, keyOfRef, type ObjectRef, refOfKind } from "../object-ref.ts";
+import { builtinRef, displayName, isResource, keyOfRef, type ObjectRef, refOfKind } from "../object-ref.ts";
 import { ownerOf } from "../owners.ts";
 import { batchesOf } from "../queries/page.ts";
 import { state } from "../queries/state.ts";
@@ -30,7 +31,7 @@ export type ScopeOptions = {
   readonly isErased: (deletion: Row) => boolean;
 };
 
-/** Only objects that the caller may read are found. */
+/** Throws AppError `history.forbidden` if something that `root` owned may be hidden from the caller. */
 export async function findScope(reader: Reader, root: ObjectRef, options: ScopeOptions): Promise<ErasureScope> {
   if (holdsData(root) || isResource(root, "pods")) return { owned: [], formerRevisions: [], isComplete: true };
   const search = new OwnedSearch(reader, root);
@@ -40,6 +41,11 @@ export async function findScope(reader: Reader, root: ObjectRef, options: ScopeO
   await search.readDeleted(deletions.filter(isNamedAlike));
   await search.readExisting();
   await search.readDeleted(deletions.filter((row) => !isNamedAlike(row)));
+
+  if (reader.lastWithheld > 0 || !(await reader.mayReadEverything())) {
+    const needs = "permission to list all resources, and the role system:past-reader";
+    throw new AppError("history.forbidden", `finding all that ${displayName(root)} has owned needs ${needs}`);
+  }
 
   const owned = search.descendantsOf([keyOfRef(root), ...options.covered]);
   const current = await reader.get(root);

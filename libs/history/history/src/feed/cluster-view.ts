@@ -4,6 +4,7 @@ import { AppError, text, utf8 } from "@keelson/base";
 import { plainRef } from "../change.ts";
 import { isLease } from "../heartbeats.ts";
 import { readBatch } from "../limits.ts";
+import { isErased, whyLost } from "../lost-version.ts";
 import { keyOfRef, type ObjectRef, resourceName } from "../object-ref.ts";
 import { isSecret } from "../presentation.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
@@ -70,7 +71,7 @@ async function readSnapshot(reader: Reader, scope: ClusterScope, after: string):
   for (const prefix of scope.prefixes.filter((one) => one > after || after.startsWith(one))) {
     const limit = snapshotPageObjects - entries.length;
     const { found, last, isPartial } = await reader.page(prefix, { after, revision, limit, mayEndEarly: true });
-    if (isPartial) return undefined;
+    if (isPartial || found.some(({ ref, object }) => scope.includes(ref) && isErased(object))) return undefined;
     for (const { ref, object } of found.filter((one) => scope.includes(one.ref) && scope.selects(one.object))) {
       const shown = await reader.present(ref, { before: undefined, after: object });
       entries.push({ key: utf8(keyOfRef(ref)), names: { ref }, after: shown.after });
@@ -103,16 +104,22 @@ async function readChanges(
     const loaded = await reader.load(batch);
     // A change is withheld, or the store has dropped its revision since the index was last updated.
     if (loaded.length < batch.length) return undefined;
+    // A mirror would take a placeholder for the object. It gets a gap and a new snapshot instead.
+    if (loaded.some((change) => isUnknown(reader, change.after))) return undefined;
     for (const change of loaded) {
-      const selected = selectedChange(scope, change);
-      if (selected !== undefined)
-        changes.push(isSecret(change.row.ref) ? await withHiddenValues(reader, change, selected) : selected);
+      const selected = selectedChange(scope, isErased(change.before) ? { ...change, before: undefined } : change);
+      if (selected !== undefined) changes.push(await withHiddenValues(reader, change, selected));
       bytes += change.bytes;
       through = change.row.revision;
     }
     at += batch.length;
   }
   return { changes, through: isComplete ? until : through };
+}
+
+/** An expired Secret counts only for a consumer of its values. The others can go on for as long as the history reaches. */
+function isUnknown(reader: Reader, version: LoadedChange["after"]): boolean {
+  return isErased(version) || (reader.showsSecrets && whyLost(version) === "expired");
 }
 
 /** As in a watch, an object that enters the selection is created, and one that leaves it is deleted. */

@@ -6,7 +6,7 @@ import { formatPath, type Path, valueAt } from "../diff/path.ts";
 import { yamlLines } from "../diff/yaml-lines.ts";
 import { mayLackRenewals, renewTimePath } from "../heartbeats.ts";
 import { blameExactMax, readBatch } from "../limits.ts";
-import { whyLost } from "../lost-version.ts";
+import { requireNotErased, whyLost } from "../lost-version.ts";
 import { displayName, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { withoutBookkeeping } from "../presentation.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
@@ -48,6 +48,7 @@ export async function lastVersion(reader: Reader, ref: ObjectRef): Promise<JsonO
 
 export async function blame(reader: Reader, ref: ObjectRef, options: { readonly hasStatus: boolean }): Promise<Blame> {
   const object = await lastVersion(reader, ref);
+  requireNotErased(ref, object);
   const { after: shown = {} } = await reader.present(ref, { before: undefined, after: object });
   const lines = yamlLines(withoutBookkeeping(shown, options));
   // A line that opens a map or list belongs to the change that added it.

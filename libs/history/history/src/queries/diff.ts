@@ -4,6 +4,7 @@ import { fieldChanges } from "../diff/field-changes.ts";
 import { mayLackRenewals, renewTimePath } from "../heartbeats.ts";
 import { withoutFields } from "../json.ts";
 import { pageBytesMax, pageReadsMax, readBatch } from "../limits.ts";
+import { whyLost } from "../lost-version.ts";
 import { displayName, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import type { Versions } from "../presentation.ts";
 import type { Reader } from "../reader.ts";
@@ -76,9 +77,11 @@ export function compareStates(
     .flatMap(([key, ref]) => diffOf(ref, { before: old?.get(key), after: now?.get(key) }, options));
 }
 
-/** Empty if the versions do not differ. */
+/** Empty if the versions do not differ. No field is known to differ from a lost version. */
 function diffOf(ref: ObjectRef, versions: Versions, { isAll }: { readonly isAll: boolean }): readonly ObjectDiff[] {
   const { before, after } = tidy(versions, { hasStatus: isAll });
+  if ((whyLost(before) ?? whyLost(after)) !== undefined)
+    return [{ object: displayName(ref), ref, fields: [], before, after }];
   const fields = fieldChanges(before, after).map(({ path }) => path);
   return fields.length === 0 ? [] : [{ object: displayName(ref), ref, fields, before, after }];
 }

@@ -7,6 +7,7 @@ import { saidLengthMax } from "../diagnosis/limits.ts";
 import { findFields, formatPath } from "../diff/path.ts";
 import { lastAppliedBy } from "../gitops/last-applied.ts";
 import { ownChangesMax } from "../limits.ts";
+import { requireNotErased, whyLost } from "../lost-version.ts";
 import { displayName, type ObjectRef } from "../object-ref.ts";
 import { withoutBookkeeping } from "../presentation.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
@@ -51,7 +52,7 @@ export async function why(reader: Reader, ref: ObjectRef, field: string): Promis
     fields: [],
     steps: foldRepeats(merged([...own, ...chains.flat(), ...effects, ...applied])),
     isTruncated,
-    waits: rows[0]?.type === "delete" ? [] : await waitsOf(reader, { ref, object }),
+    waits: rows[0]?.type === "delete" || whyLost(object) !== undefined ? [] : await waitsOf(reader, { ref, object }),
   };
 }
 
@@ -61,6 +62,7 @@ export async function problemsOf(reader: Reader, ref: ObjectRef, said: string): 
     throw new AppError("history.bad-request", `said may have at most ${saidLengthMax} characters`);
   const object = await lastVersion(reader, ref);
   const isGone = rowsOfLastObject(reader, ref)[0]?.type === "delete";
+  if (!isGone) requireNotErased(ref, object);
   return { waits: isGone ? [] : await waitsOf(reader, { ref, object }, said) };
 }
 

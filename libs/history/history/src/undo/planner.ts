@@ -17,7 +17,7 @@ import { undoObjectsMax } from "../limits.ts";
 import { lostText, whyLost } from "../lost-version.ts";
 import { builtinRef, displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { ownerOf, uidOf } from "../owners.ts";
-import { hideSecretValues, isSecret, type Versions } from "../presentation.ts";
+import { hideSensitive, type Versions } from "../presentation.ts";
 import type { Found, Reader } from "../reader.ts";
 import { lacksValues } from "../recording/unrecorded-values.ts";
 import { oldSecretsPermission } from "../withheld.ts";
@@ -105,7 +105,7 @@ export class Planner {
     if (this.#restored.has(key)) return;
     this.#restored.add(key);
     if (hasFinished(ref, stored)) return this.note(ref, "finished", "had finished, and is not run again");
-    if (isResource(ref, "persistentvolumeclaims") || (isSnapshot(ref) && whyLost(stored) === undefined)) {
+    if ((isResource(ref, "persistentvolumeclaims") || isSnapshot(ref)) && whyLost(stored) === undefined) {
       (isSnapshot(ref) ? this.snapshots : this.claims).set(key, { ref, object: stored });
       return;
     }
@@ -321,6 +321,6 @@ export function withOwners(object: JsonObject, references: readonly JsonValue[])
 }
 
 function targetOf(ref: ObjectRef, object: JsonObject, versions: Versions) {
-  const preview = tidy(isSecret(ref) ? hideSecretValues(versions) : versions, { hasStatus: false });
+  const preview = tidy(hideSensitive(ref, versions), { hasStatus: false });
   return { object: displayName(ref), ref: plainRef(ref), apiVersion: textAt(object, "apiVersion"), preview };
 }

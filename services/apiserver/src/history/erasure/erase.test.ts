@@ -1,5 +1,6 @@
 // Tests that `forget` removes a value from the past of an object and of what it owns, and names what still has it.
 import { utf8 } from "@keelson/base";
+import { type ObjectDiff, patchLines } from "@keelson/history";
 import type { ErasureResult } from "@keelson/history/erasure";
 import { createVirtualClock } from "@keelson/sim";
 import { backupInventoriesPrefix, type BackupInventory } from "@keelson/wire";
@@ -170,4 +171,21 @@ it("names the backups that are younger than the object, and waits for the remova
   expect(await askHistory(test, `erasures?revision=${revision}`, { method: "POST" })).toMatchObject({
     pending: [{ place: "/copies/young.enc on cp-1" }],
   });
+});
+
+it("no query takes an erased version for an object", async () => {
+  await write("POST", deployments, deploymentWith(leaked));
+  const { revision } = await askHistory<{ revision: number }>(test, "revisions/now");
+  await write("PUT", `${deployments}/web`, deploymentWith("from a Secret now"));
+  await forget("deploy/web");
+  const about = "object=deploy/web&namespace=default";
+  const [diff] = (await askHistory<{ items: ObjectDiff[] }>(test, `diffs?${about}&since=${revision}`)).items;
+  expect(diff?.fields).toEqual([]);
+  expect(diff && patchLines(diff)).toEqual([{ mark: " ", text: expect.stringContaining("were erased") }]);
+  await expect(askHistory(test, `blames?${about}&until=${revision}`)).rejects.toThrow(/^410: .*were erased/);
+  expect(await askHistory(test, `undoplans?${about}&to=${revision}`)).toMatchObject({
+    steps: [],
+    conflicts: [{ message: expect.stringContaining("were erased") }],
+  });
+  await expect(askHistory(test, `diagnoses?${about}&until=${revision}`)).rejects.toThrow(/^410: .*were erased/);
 });

@@ -97,7 +97,11 @@ function printStat(output: Output, diffs: readonly ObjectDiff[]): void {
   const rows = diffs.map((one): Span[] => {
     const count = (mark: string): number => patchLines(one).filter((line) => line.mark === mark).length;
     const what =
-      one.before === undefined ? "created" : one.after === undefined ? "deleted" : one.fields.slice(0, 3).join(", ");
+      one.before === undefined
+        ? "created"
+        : one.after === undefined
+          ? "deleted"
+          : one.fields.slice(0, 3).join(", ") || "not known: the history lacks a version's contents";
     const more = one.before !== undefined && one.after !== undefined && one.fields.length > 3 ? ", …" : "";
     return [["cyan", qualified(one)], ["green", `+${count("+")}`], ["red", `-${count("-")}`], what + more];
   });

@@ -2,7 +2,7 @@
 import { fieldAt, type JsonObject, type Pod, textAt } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Query } from "@keelson/control";
-import type { Change, StoredObject } from "@keelson/history";
+import { type Change, requireNotErased, type StoredObject } from "@keelson/history";
 import {
   type ClusterObjects,
   defaultProfile,
@@ -104,7 +104,8 @@ async function decisionOf(connection: Connection, scope: Query): Promise<Decisio
     if (change.ref.resource !== "pods") throw new AppError("cli.usage", "replay takes a pod: keelson replay pod/web-1");
     if (before !== undefined && change.fields.includes("spec.nodeName"))
       return { pod: before, binding: change, revision: revision - 1 };
-    const pod = after ?? before;
+    const stored = after ?? before;
+    const pod = stored && whole({ ref: change.ref, object: stored });
     if (pod !== undefined && textAt(pod, "spec", "nodeName") === "")
       unbound ??= { pod, binding: undefined, revision: after === undefined ? revision - 1 : until };
     if (change.type === "create") break;
@@ -113,10 +114,16 @@ async function decisionOf(connection: Connection, scope: Query): Promise<Decisio
   throw new AppError("cli.history", `the history has no scheduling decision about ${String(scope["object"])}`);
 }
 
+/** What is left of an erased version would count as an object that needs nothing. */
+function whole({ ref, object }: StoredObject): JsonObject {
+  requireNotErased(ref, object);
+  return object;
+}
+
 async function clusterAt(connection: Connection, until: number): Promise<ClusterObjects> {
   const list = async <Kind>(object: string): Promise<readonly Kind[]> =>
     (await Array.fromAsync(connection.items<StoredObject>("states", { object, until, limit: 1_000 }))).map(
-      (one) => one.object as Kind,
+      (one) => whole(one) as Kind,
     );
   return {
     nodes: await list("nodes"),
