@@ -60,7 +60,7 @@ export async function startLocalRelay(
   const files = relayFiles(layout);
   writeWhole(files.natsConfig, natsConfig(address, passwords));
   // The manifests folder applies the file again after a restore to a time before it.
-  writeWhole(manifestFile(layout), `${JSON.stringify(accountManifest(kinds), null, 2)}\n`);
+  writeWhole(manifestFile(layout), `${JSON.stringify(accountManifest(kinds, showSecrets), null, 2)}\n`);
   const flags = {
     "nats-servers": `nats://relay:${passwords.relay}@${address}`,
     as: `system:serviceaccount:${account.namespace}:${account.name}`,
@@ -113,13 +113,15 @@ function natsConfig(address: string, passwords: { readonly relay: string; readon
   return `${JSON.stringify({ listen: address, max_payload: payloadBytesMax, authorization: { users } }, null, 2)}\n`;
 }
 
-function accountManifest(kinds: readonly string[]): object {
+function accountManifest(kinds: readonly string[], showSecrets: boolean): object {
   const rbac = "rbac.authorization.k8s.io";
   const { name } = account;
   const rules = kinds.map((kind) => {
     const [resource, ...group] = kind.split(".");
     return { apiGroups: [kind === "*" ? "*" : group.join(".")], resources: [resource], verbs: ["list"] };
   });
+  // The event of a change has the Secret's earlier values.
+  if (showSecrets) rules.push({ apiGroups: ["history.keelson.io"], resources: ["oldsecrets"], verbs: ["reveal"] });
   const binding = {
     roleRef: { apiGroup: rbac, kind: "ClusterRole", name },
     subjects: [{ kind: "ServiceAccount", ...account }],
