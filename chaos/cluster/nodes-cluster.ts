@@ -170,11 +170,11 @@ export class NodesCluster {
   }
 
   async #stop(): Promise<void> {
-    await this.#keelson("down");
+    await this.#keelson("down", "--force");
     // An interruption may have come before there was anything to end.
     if (this.#cluster === undefined) {
       await Promise.allSettled([this.#starting]);
-      await this.#keelson("down");
+      await this.#keelson("down", "--force");
     }
     this.#machine.remove();
     if (process.env["KEELSON_CHAOS_KEEP"] !== "1") rmSync(this.#dataDir, { recursive: true, force: true });

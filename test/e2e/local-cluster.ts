@@ -81,6 +81,7 @@ export type LocalCluster = {
   leader(kind: ProcessReport["kind"]): Promise<ProcessReport>;
   /** `kill -9` by pid, as an operator would. */
   killHard(name: string): Promise<void>;
+  /** Containers get no grace period. */
   down(): Promise<void>;
   /** Stops and deletes the data directory. */
   remove(): Promise<void>;
@@ -124,6 +125,7 @@ export async function startLocalCluster(
     ownModulesFlag,
     cliMain,
     "down",
+    "--force",
     "--data-dir",
     dataDir,
   ]);
@@ -132,7 +134,7 @@ export async function startLocalCluster(
   const report = up.code === 0 ? (JSON.parse(up.out) as ClusterReport) : isLate ? await readyLater() : undefined;
   if (report === undefined) {
     const tails = spawnSync("sh", ["-c", `tail -n 5 ${dataDir}/logs/*.log`], { encoding: "utf8" }).stdout;
-    await keelson("down", "--data-dir", dataDir);
+    await keelson("down", "--force", "--data-dir", dataDir);
     cancelCleanup();
     throw new Error(`keelson up failed: ${up.err}\n${tails}`);
   }
@@ -143,7 +145,7 @@ export async function startLocalCluster(
   };
   const kubeconfig = { KUBECONFIG: report.kubeconfig ?? "" };
   const down = async (): Promise<void> => {
-    const ran = await keelson("down", "--data-dir", dataDir);
+    const ran = await keelson("down", "--force", "--data-dir", dataDir);
     if (ran.code !== 0) throw new Error(ran.err);
     cancelCleanup();
   };
@@ -211,4 +213,10 @@ export function processesOf(dataDir: string): string[] {
 
 export function readLog(dataDir: string, name: string): string {
   return readFileSync(join(dataDir, "logs", `${name}.log`), "utf8");
+}
+
+/** The names of the files below `folder` that contain `text`, as it is or in base64; one on each line. */
+export async function filesWith(text: string, folder: string): Promise<string> {
+  const patterns = ["-e", text, "-e", Buffer.from(text).toString("base64")];
+  return (await runCommand("grep", ["-rlaF", "--devices=skip", ...patterns, folder])).out;
 }

@@ -3,10 +3,11 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findProgram, ownModulesFlag } from "@keelson/supervisor";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import {
   cliMain,
   eventually,
+  filesWith,
   keelson,
   type LocalCluster,
   onPath,
@@ -20,12 +21,6 @@ import { whyNoMachine } from "./offline-machine.ts";
 const checkout = temporaryDirectory("defaults");
 
 afterAll(() => rmSync(checkout, { recursive: true, force: true }));
-
-/** The files below `folder` that contain `text`, as it is or in base64. */
-async function filesWith(text: string, folder: string): Promise<string> {
-  const patterns = ["-e", text, "-e", Buffer.from(text).toString("base64")];
-  return (await runCommand("grep", ["-rlaF", "--devices=skip", ...patterns, folder])).out;
-}
 
 describe.skipIf(!onPath("kubectl") || !onPath("git"))("a new cluster in a git checkout (needs kubectl and git)", () => {
   const dataDir = join(checkout, "cluster");
@@ -51,6 +46,17 @@ describe.skipIf(!onPath("kubectl") || !onPath("git"))("a new cluster in a git ch
     expect(Buffer.from(read.out, "base64").toString()).toBe(value);
     expect(await filesWith("the-text-of-a-config-map", dataDir)).toContain("store-1");
     expect(await filesWith(value, dataDir)).toBe("");
+  });
+
+  test("nor has a file of a fork that serves it", async () => {
+    const fork = join(checkout, "fork");
+    onTestFinished(async () => void (await keelson("down", "--data-dir", fork)));
+    const forked = await keelson("fork", fork, "--show-secrets", "--port-base=23200", "--data-dir", dataDir);
+    expect(forked.code, forked.err).toBe(0);
+    const read = await cluster.kubectl(`--kubeconfig=${fork}/kubeconfig`, "get", "secret", "db", "-o", "json");
+    expect(read.out).toContain(Buffer.from(value).toString("base64"));
+    expect(await filesWith(value, fork)).toBe("");
+    expect((await runCommand("git", ["-C", checkout, "status", "--porcelain"])).out).toBe("");
   });
 
   test("kubectl and the log say that a Job's program does not run", async () => {

@@ -1,6 +1,6 @@
 // Proves that a pod is a running program: containers of real nodes answer each other and the machine, by address, by
 // Service and by name, are reached by kubectl, and leave nothing behind.
-import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
@@ -16,14 +16,23 @@ import { createOfflineMachine, type OfflineMachine, whyNoMachine } from "./offli
 
 const problem = whyNoMachine();
 const dataDir = temporaryDirectory("real-nodes");
+/** Folders of the host, each with one file. The first is shared with the nodes. */
+const [shared, unshared] = [temporaryDirectory("shared"), temporaryDirectory("unshared")];
+const belowVarLib = `/var/lib/keelson-e2e-${process.pid}`;
+const belowOpt = `/opt/keelson-e2e-${process.pid}`;
+const hostFolders = [shared, unshared, belowVarLib, belowOpt];
 let machine: OfflineMachine;
 let cluster: LocalCluster;
 
 beforeAll(async () => {
   if (problem !== undefined) return void process.stderr.write(`real nodes are not tried: ${problem}\n`);
+  for (const folder of hostFolders) {
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, "of-host"), "");
+  }
   machine = createOfflineMachine(`keelson-e2e-${process.pid}`);
   cluster = await startLocalCluster(
-    [...smallControlPlane, "--nodes=2", "--runtime=containerd"],
+    [...smallControlPlane, "--nodes=2", "--runtime=containerd", `--share-path=${shared}`],
     dataDir,
     machine.enter,
   );
@@ -32,7 +41,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await cluster?.down();
   machine?.remove();
-  rmSync(dataDir, { recursive: true, force: true });
+  for (const folder of [dataDir, ...hostFolders]) rmSync(folder, { recursive: true, force: true });
 });
 
 async function kubectl(...args: string[]): Promise<string> {
@@ -41,18 +50,31 @@ async function kubectl(...args: string[]): Promise<string> {
   return out;
 }
 
+async function keelson(...args: string[]): Promise<void> {
+  const { code, err } = await cluster.run(process.execPath, [cliMain, ...args, "--data-dir", dataDir]);
+  expect(code, err).toBe(0);
+}
+
+function phaseOf(pod: string): Promise<string> {
+  return kubectl("get", "pod", pod, "-o", "jsonpath={.status.phase}");
+}
+
+const gracefulEnd = "preStop\nended\n";
+
 /** What a GET from the machine itself brings. */
 async function get(url: string): Promise<string | undefined> {
   const { code, out } = await cluster.run("curl", ["--silent", "--fail", "--max-time", "2", url]);
   return code === 0 ? out.trim() : undefined;
 }
 
-/** Starts a container that notes its start and SIGTERM in a volume on the node's disk. */
+/** Starts a container that notes its start, its preStop hook, and its end 3 s after SIGTERM, in a volume on the node's disk. */
 async function startSignalRecorder(nodeName: string): Promise<void> {
-  const script = 'trap "echo SIGTERM >>/record/signals; exit" TERM; echo started >>/record/signals; sleep 600 & wait';
+  const script =
+    'trap "sleep 3; echo ended >>/record/signals; exit" TERM; echo started >>/record/signals; sleep 600 & wait';
   const volumeMounts = [{ name: "record", mountPath: "/record" }];
+  const lifecycle = { preStop: { exec: { command: ["sh", "-c", "echo preStop >>/record/signals"] } } };
   const containers = [
-    { name: "main", image: cluster.report.sample?.image, command: ["sh", "-c", script], volumeMounts },
+    { name: "main", image: cluster.report.sample?.image, command: ["sh", "-c", script], lifecycle, volumeMounts },
   ];
   const spec = { nodeName, containers, volumes: [{ name: "record", emptyDir: {} }] };
   const { code, err } = await cluster.kubectlApply(
@@ -147,18 +169,51 @@ describe.skipIf(problem !== undefined)("real nodes", () => {
     expect([await statusOf(), await ask("default"), await ask("operator")]).toEqual(["401", "403", "200"]);
   });
 
-  test("`node stop` is a power cut: neither containers nor the kubelet get SIGTERM", async () => {
+  test("what a hostPath pod writes and deletes reaches the host only in a shared path", async () => {
+    const volumes = [...hostFolders, "/"].map((path, i) => ({ name: `v${i}`, hostPath: { path } }));
+    const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/volumes/${name}` }));
+    const places = `/volumes/v[0-3] /volumes/v4${unshared}`;
+    const script = `for place in ${places}; do rm -f $place/of-host; touch $place/of-pod; done; touch /volumes/v4/var/log/of-pod`;
+    const container = {
+      name: "main",
+      image: cluster.report.sample?.image,
+      command: ["sh", "-ec", script],
+      volumeMounts,
+    };
+    const spec = { nodeName: "node-1", restartPolicy: "Never", containers: [container], volumes };
+    await cluster.kubectlApply(JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name: "writer" }, spec }));
+    await eventually("the writer to end", async () => (await phaseOf("writer")) === "Succeeded");
+    expect(hostFolders.map((folder) => readdirSync(folder).join())).toEqual([
+      "of-pod",
+      "of-host",
+      "of-host",
+      "of-host",
+    ]);
+    const isOnDisk = (node: string): boolean => existsSync(join(dataDir, "data", node, belowVarLib, "of-pod"));
+    expect([isOnDisk("node-1"), isOnDisk("node-2")]).toEqual([true, false]);
+    const logs = await kubectl("get", "--raw", "/api/v1/nodes/node-1/proxy/logs/");
+    expect(Array.from(logs.matchAll(/href="(.*?)"/g), ([, name]) => name)).toEqual(["containers/", "of-pod", "pods/"]);
+  });
+
+  test("`node stop --force` is a power cut: neither containers nor the kubelet get SIGTERM", async () => {
     await startSignalRecorder("node-1");
     await startSignalRecorder("node-2");
-    const stop = await cluster.run(process.execPath, [cliMain, "node", "stop", "node-2", "--data-dir", dataDir]);
-    expect(stop.code, stop.err).toBe(0);
+    await keelson("node", "stop", "--force", "node-2");
     expect(recordOf("node-2")).toBe("started\n");
     expect(await cluster.process("node-2")).toMatchObject({ alive: false, stopped: true, lastExit: "signal SIGKILL" });
   });
 
-  test("`down` gives containers SIGTERM, and leaves no process, link or mount", async () => {
-    await cluster.down();
-    expect(recordOf("node-1")).toBe("started\nSIGTERM\n");
+  test("`node stop` gives pods their hooks and grace periods, and they run again with the node", async () => {
+    await keelson("node", "stop", "node-1");
+    expect(recordOf("node-1")).toBe(`started\n${gracefulEnd}`);
+    await keelson("node", "start", "node-1");
+    await eventually("the pod's second start", async () => recordOf("node-1") === `started\n${gracefulEnd}started\n`);
+    expect([await phaseOf("recorder-node-1"), await phaseOf("writer")]).toEqual(["Running", "Succeeded"]);
+  });
+
+  test("`down` does so too, and leaves no process, link or mount", async () => {
+    await keelson("down");
+    expect(recordOf("node-1")).toBe(`started\n${gracefulEnd}`.repeat(2));
     expect(processesOf(dataDir)).toEqual([]);
     expect(machine.links()).toEqual([]);
     const { token } = JSON.parse(readFileSync(join(dataDir, "cluster.json"), "utf8")) as { readonly token: string };

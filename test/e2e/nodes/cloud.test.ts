@@ -85,7 +85,7 @@ describe.skipIf(problem !== undefined)(`cloud providers (${problem ?? "skipped w
     await kubectl("delete", "service", "web", "--timeout=120s");
     const routes = async (): Promise<string> => (await cluster.run("ip", ["route"])).out;
     expect(await routes()).toContain("10.244.2.0/24");
-    await keelson("node", "destroy", "node-2");
+    await keelson("node", "destroy", "--yes", "node-2");
     await untilGone("node/node-2");
     await eventually("the route to go", async () => !(await routes()).includes("10.244.2.0/24"), waitMs);
   });
@@ -140,7 +140,7 @@ describe.skipIf(problem !== undefined)(`cloud providers (${problem ?? "skipped w
       await kubectl("delete", "service", "web", "--timeout=120s");
 
       setSecond({ address: "172.30.0.12", off: true });
-      await keelson("node", "stop", "node-2");
+      await keelson("node", "stop", "--force", "node-2");
       await untilNode("node-2", (one) => hasTaint(one, "shutdown"));
       setSecond(undefined);
       await untilGone("node/node-2");

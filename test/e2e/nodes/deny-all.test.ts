@@ -73,7 +73,7 @@ describe.skipIf(problem !== undefined)("a deny-all policy", { timeout: 1_800_000
   test("holds after a reboot, however late the pod network starts", async () => {
     await apply([probePod("closed", "survivor", "; sleep 3600")]);
     await eventually("the first run", () => kubectl("-n", "closed", "logs", "survivor"), waitMs);
-    await keelson("node", "stop", "node-1");
+    await keelson("node", "stop", "--force", "node-1");
     // Without an API server, the pod network cannot write its rules before it is stopped.
     await keelson("pause", "apiserver-1");
     await keelson("node", "start", "node-1");

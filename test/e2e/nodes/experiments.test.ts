@@ -353,7 +353,8 @@ spec:
 });
 
 async function nodeCommand(action: "start" | "stop", node: string): Promise<void> {
-  const ran = await cluster.run(process.execPath, [cliMain, "node", action, node, "--data-dir", dataDir]);
+  const force = action === "stop" ? ["--force"] : [];
+  const ran = await cluster.run(process.execPath, [cliMain, "node", action, ...force, node, "--data-dir", dataDir]);
   if (ran.code !== 0) throw new Error(ran.err);
 }
 

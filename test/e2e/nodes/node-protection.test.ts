@@ -20,6 +20,8 @@ const isUnified = existsSync("/sys/fs/cgroup/cgroup.controllers");
 const flags = [
   "kube-reserved=memory=1Gi",
   "pod-max-pids=50",
+  // Without the file, the kubelet asks systemd, as on a machine.
+  "shutdown-file=",
   "shutdown-grace-period=60s",
   "shutdown-grace-period-critical-pods=30s",
 ];
@@ -78,7 +80,13 @@ beforeAll(async () => {
   machine = createOfflineMachine(`keelson-protect-${process.pid}`);
   mkdirSync(`${shared}/bin`, { recursive: true });
   cluster = await startLocalCluster(
-    [...smallControlPlane, "--nodes=1", "--runtime=containerd", ...flags.map((flag) => `--extra-args=kubelet.${flag}`)],
+    [
+      ...smallControlPlane,
+      "--nodes=1",
+      "--runtime=containerd",
+      `--share-path=${shared}`,
+      ...flags.map((flag) => `--extra-args=kubelet.${flag}`),
+    ],
     dataDir,
     [...machine.enter, "env", `PATH=${shared}/bin:${process.env["PATH"] ?? ""}`],
   );

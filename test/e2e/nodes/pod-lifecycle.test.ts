@@ -225,9 +225,9 @@ describe.skipIf(problem !== undefined)("pods on a real node", () => {
     await until("claim", isReady);
     await exec("claim", "main", "echo kept > /v/file");
     await kubectl("delete", "pvc", "data", "--wait=false");
-    for (const action of ["stop", "start"])
+    for (const action of [["stop", "--force"], ["start"]])
       expect(
-        (await cluster.run(process.execPath, [cliMain, "node", action, "node-1", "--data-dir", dataDir])).code,
+        (await cluster.run(process.execPath, [cliMain, "node", ...action, "node-1", "--data-dir", dataDir])).code,
       ).toBe(0);
     await until("claim", (pod) => isReady(pod) && (mainOf(pod)?.restartCount ?? 0) > 0);
     expect(await exec("claim", "main", "cat /v/file")).toBe("kept");

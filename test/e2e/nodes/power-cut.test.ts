@@ -1,7 +1,7 @@
 // PostgreSQL as a StatefulSet keeps every committed row when its node loses power in the middle of writes. The node's whole
 // disk loses its page cache. A second database with fsync=off loses rows in the same cut, which shows that the cut is real.
 import { spawn } from "node:child_process";
-import { rmSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -33,9 +33,11 @@ beforeAll(async () => {
   if (problem !== undefined) return;
   machine = createOfflineMachine(`keelson-cut-${process.pid}`);
   disk = mountLoopDisk(join(scratch, "disk.img"), join(dataDir, "data", "node-1"));
-  const flags = [...smallControlPlane, "--nodes=1", "--runtime=containerd"];
+  const images = join(scratch, "images");
+  mkdirSync(images);
+  const flags = [...smallControlPlane, "--nodes=1", "--runtime=containerd", `--share-path=${images}`];
   cluster = await startLocalCluster(flags, dataDir, machine.enter);
-  const archive = await buildPostgresImage(scratch, programs);
+  const archive = await buildPostgresImage(images, programs);
   const [enter = "", ...words] = cluster.report.nodes[0]?.enter ?? [];
   await succeed(cluster.run(enter, [...words, "ctr", "-n", "k8s.io", "images", "import", archive]));
 }, 300_000);
@@ -167,7 +169,8 @@ async function startWriter(name: string, cut: number): Promise<Writer> {
 }
 
 async function nodeCommand(action: "start" | "stop"): Promise<void> {
-  await succeed(cluster.run(process.execPath, [cliMain, "node", action, "node-1", "--data-dir", dataDir]));
+  const force = action === "stop" ? ["--force"] : [];
+  await succeed(cluster.run(process.execPath, [cliMain, "node", action, ...force, "node-1", "--data-dir", dataDir]));
 }
 
 async function succeed(running: Promise<Ran>): Promise<string> {

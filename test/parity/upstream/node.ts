@@ -12,6 +12,7 @@ import {
   powerOn,
 } from "../../../libs/installer/local/src/machines/node-machine.ts";
 import { eventually, runCommand } from "../../e2e/local-cluster.ts";
+import { sharedRootCommand } from "../../fixtures/machines/shared-root.ts";
 import { startLimitMs } from "./control-plane.ts";
 import { featureGatesFlag } from "./feature-gates.ts";
 import type { Programs } from "./programs.ts";
@@ -48,7 +49,7 @@ export class UpstreamNode {
   async powerOn(): Promise<void> {
     const { kubeconfig, network, imageArchives } = this.#options;
     this.#writeConfiguration();
-    await powerOn(this.machine);
+    await powerOn(this.machine, sharedRootCommand);
     createCgroup(this.machine.cgroupRoot);
     await this.#run("sysctl", "-w", "net.ipv4.ip_forward=1");
     if (network.ipv6 !== undefined) await this.#run("sysctl", "-w", "net.ipv6.conf.all.forwarding=1");

@@ -4,10 +4,14 @@ import { layoutOf, stopLeftovers } from "@keelson/supervisor";
 import { loadIdentity } from "./cluster-file.ts";
 import { clearNodes } from "./machines/real-nodes.ts";
 
-/** Stops every process of a data directory that has no supervisor any more; returns the names of what was found. */
-export async function clearCluster(dataDir: string): Promise<string[]> {
+/**
+ * Stops every process of a data directory that has no supervisor any more; returns the names of what was found.
+ * `isForced`: containers get no grace period.
+ */
+export async function clearCluster(dataDir: string, isForced = false): Promise<string[]> {
   const layout = layoutOf(dataDir);
   const left = await stopLeftovers(layout.processesFile, dataDir);
-  if (existsSync(layout.clusterFile)) await clearNodes(loadIdentity(layout.clusterFile), layout);
+  const force = isForced ? AbortSignal.abort() : new AbortController().signal;
+  if (existsSync(layout.clusterFile)) await clearNodes(loadIdentity(layout.clusterFile), layout, force);
   return left;
 }

@@ -36,6 +36,19 @@ test("--extra-args adds to the stored flags, and --remove-extra-args takes one b
   expect(() => up("--extra-args=")).toThrow("--remove-extra-args");
 });
 
+test("shared paths are added and removed one by one", () => {
+  up("--share-path=/srv/a,/srv/b/");
+  expect(up("--share-path=/srv/c", "--unshare-path=/srv/b")).toMatchObject({ sharedPaths: ["/srv/a", "/srv/c"] });
+  expect(() => up("--unshare-path=/srv/b")).toThrow("/srv/b is not shared");
+});
+
+test("only the nodes of an earlier release's cluster go on seeing the host's files", () => {
+  const { sharedPaths: _paths, ...earlier } = up();
+  expect(up().showsHostFiles).toBeUndefined();
+  saveIdentity(join(dataDir, "cluster.json"), { format: 1, token: "t", options: earlier });
+  expect([up().showsHostFiles, up().showsHostFiles]).toEqual([true, true]);
+});
+
 test("each setting leaves all the others as they are", () => {
   const settings = [
     "--nats-servers=1",
@@ -48,6 +61,8 @@ test("each setting leaves all the others as they are", () => {
     "--controller-managers=1",
     "--registry-mirror=http://127.0.0.1:5000",
     "--nodes=2",
+    "--share-path=/srv/a",
+    "--share-path=/srv/b",
     "--disable=ingress",
     "--history=3d",
     "--history-size=3Gi",

@@ -36,7 +36,8 @@ export function plannedIdentity(
   choose: () => Pick<ClusterOptions, "runtime" | "network"> = () => ({ runtime: "hollow" }),
 ): ClusterIdentity {
   if (!existsSync(file)) {
-    const options = { ...request.cluster, ...choose(), ...mergedOptions({}, request) };
+    const choice = choose();
+    const options = { ...request.cluster, ...choice, ...mergedOptions(choice, request) };
     return { format: 1, token: newToken(), options };
   }
   const known = loadIdentity(file);
@@ -58,6 +59,7 @@ export function plannedIdentity(
     throw otherCluster(file, `was created with --ip-families ${families}`);
   const history = changedHistory(historySettingsOf(known.options), historySettingsOf(request.cluster), request.given);
   const options = { ...known.options, ...history, ...mergedOptions(known.options, request) };
+  if (options.runtime === "containerd" && known.options.sharedPaths === undefined) options.showsHostFiles = true;
   for (const [flag, option] of Object.entries(mutableFlags)) {
     if (request.given.has(flag)) Object.assign(options, { [option]: request.cluster[option] });
   }
@@ -69,10 +71,19 @@ export function plannedIdentity(
 }
 
 /** The options to which a request adds, and from which it removes. */
-function mergedOptions(stored: Partial<ClusterOptions>, request: UpRequest): Pick<ClusterOptions, "extraArgs"> {
-  const { cluster, removedExtraArgs = {} } = request;
+function mergedOptions(
+  stored: Partial<ClusterOptions>,
+  request: UpRequest,
+): Pick<ClusterOptions, "extraArgs" | "sharedPaths"> {
+  const { cluster, removedExtraArgs = {}, unsharedPaths = [] } = request;
+  const unknown = unsharedPaths.find((path) => stored.sharedPaths?.includes(path) !== true);
+  if (unknown !== undefined) throw new AppError("cli.usage", `--unshare-path: ${unknown} is not shared`);
+  const kept = (stored.sharedPaths ?? []).filter((path) => !unsharedPaths.includes(path));
+  const sharedPaths = [...new Set([...kept, ...(cluster.sharedPaths ?? [])])];
+  if (sharedPaths.length > 0 && stored.runtime === "hollow")
+    throw new AppError("cli.usage", "--share-path needs real containers, and this cluster's are simulated");
   const extraArgs = changedExtraArgs(stored.extraArgs ?? {}, cluster.extraArgs ?? {}, removedExtraArgs);
-  return { extraArgs: Object.keys(extraArgs).length === 0 ? undefined : extraArgs };
+  return { extraArgs: Object.keys(extraArgs).length === 0 ? undefined : extraArgs, sharedPaths };
 }
 
 export function newToken(): string {

@@ -30,20 +30,23 @@ import { ensureKeyringFile } from "@keelson/components/encryption";
 import { certificatesOf, ensureCertificates } from "./certificates.ts";
 import { checkExtraArgs } from "./check-extra-args.ts";
 import { clearCluster } from "./clear-cluster.ts";
-import { type ClusterIdentity, plannedIdentity, saveIdentity } from "./cluster-file.ts";
+import { type ClusterIdentity, loadIdentity, plannedIdentity, saveIdentity } from "./cluster-file.ts";
 import { keepBackedUp } from "./continuous-backup.ts";
 import { offerDashboard } from "./dashboard.ts";
 import { prepareDataDirectory } from "./data-directory.ts";
 import { describeCluster } from "./describe.ts";
 import { keyringFileOf } from "./encryption.ts";
+import { keepEncrypted } from "./keep-encrypted.ts";
 import { ports, portsInUse } from "./layout.ts";
 import { writeCloudConfig } from "./local-cloud.ts";
 import { keepBridgeForwarded } from "./machines/bridge-forwarding.ts";
 import { chooseRuntime } from "./machines/choose-runtime.ts";
+import { checkSharedPaths } from "./machines/host-mounts.ts";
 import { reachableFromNodes } from "./machines/host-relay.ts";
 import { ensureBridge } from "./machines/machine-bridge.ts";
 import { createNodeControl } from "./machines/node-control.ts";
 import { powerOffAll, powerOnAll, type RealNodes, realNodesOf } from "./machines/real-nodes.ts";
+import { stopPods } from "./machines/shut-down.ts";
 import type { UpRequest } from "./options.ts";
 import { checkSchedulerConfig } from "./scheduler-config.ts";
 import { processTable } from "./process-table.ts";
@@ -56,7 +59,8 @@ export type RunningCluster = {
   readonly supervisor: Supervisor;
   /** Things the user should know, e.g. that the event log's servers are missing. */
   readonly warnings: readonly string[];
-  stop(): Promise<void>;
+  /** Pods get their grace period, unless `isForced`. A forced call also cuts an earlier one short. */
+  stop(isForced?: boolean): Promise<void>;
 };
 
 export type StartHooks = {
@@ -80,6 +84,9 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
     return choice;
   });
   warnings.push(...(await checkSchedulerConfig(identity.options.schedulerConfig)));
+  checkSharedPaths(identity.options.sharedPaths ?? []);
+  if (identity.options.showsHostFiles === true && loadIdentity(layout.clusterFile).options.showsHostFiles !== true)
+    warnings.push("what pods write to a hostPath now stays on their node; --share-path lets it reach this host");
   await checkExtraArgs(identity, layout, request.cluster.extraArgs);
   const left = await clearCluster(dataDir);
   if (left.length > 0) hooks.onStep(`stopped leftover processes of an earlier run: ${left.join(", ")}`);
@@ -126,21 +133,29 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
     ? undefined
     : await offerDashboard(layout, ports.dashboard(identity.options), (warning) => warnings.push(warning));
   const backup = keepBackedUp(dataDir);
+  const encryption = identity.options.storeOnly ? undefined : keepEncrypted(dataDir, supervisor);
   let ended: Promise<void> | undefined;
-  const end = (): Promise<void> => {
+  const force = new AbortController();
+  const end = (isForced: boolean): Promise<void> => {
+    if (isForced) force.abort();
     renewal.stop();
     images?.stop();
+    encryption?.stop();
     manifests?.stop();
     dashboard?.close();
     stopReloading();
-    ended ??= Promise.all([backup.stop().then(() => supervisor.stop()), forwarding?.stop()]).then(() =>
-      realNodes === undefined ? undefined : powerOffAll(realNodes),
-    );
+    ended ??= (async () => {
+      // Pods may need the API, DNS and the network while they stop.
+      await Promise.all((realNodes?.machines ?? []).map((machine) => stopPods(machine, supervisor, force.signal)));
+      await Promise.all([backup.stop().then(() => supervisor.stop()), forwarding?.stop()]);
+      if (realNodes !== undefined) await powerOffAll(realNodes, force.signal);
+    })();
     return ended;
   };
   let stopped: Promise<void> | undefined;
-  const stop = (): Promise<void> => {
-    stopped ??= end().then(() => {
+  const stop = (isForced = false): Promise<void> => {
+    const ending = end(isForced);
+    stopped ??= ending.then(() => {
       for (const relay of nodes.relays) relay.close();
       loadBalancer?.close();
       control.close();
@@ -168,6 +183,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
           ...(forwarding?.warnings() ?? []),
           ...(images?.warnings() ?? []),
           ...(manifests?.warnings() ?? []),
+          ...(encryption?.warnings() ?? []),
           ...backup.warnings(),
           ...certificateWarnings(certificates, Date.now(), renewal.trouble()),
         ],
@@ -240,6 +256,7 @@ async function prepare(
   await ensureCertificates(identity, layout, Date.now());
   if (fresh) hooks.onStep("generated the cluster's certificates");
   if (options.storeOnly) return { natsServer: undefined, warnings: [] };
+  // An existing store gets its first key from `keepEncrypted`, which then also erases the plain copies.
   if (!existsSync(layout.data("store-1"))) ensureKeyringFile(keyringFileOf(layout));
   const binary = options.natsServers === 0 ? undefined : findNatsServer();
   if (binary === undefined) {

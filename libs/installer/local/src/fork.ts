@@ -1,19 +1,20 @@
 // Creates the data directory of a fork: a new cluster whose store holds objects from another one before its control
 // plane first starts. `keelson up` then runs it like any other.
 import { readFileSync } from "node:fs";
-import { createGrpcClient } from "@keelson/adapters/grpc";
-import { createNodeClock } from "@keelson/adapters/node";
+import { createNodeCiphers } from "@keelson/adapters/ciphers";
+import { createNodeClock, createNodeEntropy } from "@keelson/adapters/node";
 import { writeWhole } from "@keelson/adapters/whole-file";
-import { AppError, utf8 } from "@keelson/base";
+import { AppError, assert, utf8 } from "@keelson/base";
 import { defaultHistory } from "@keelson/components/history";
-import { createEtcdClient } from "@keelson/feeds";
-import type { Logger } from "@keelson/ports";
-import { askControl, type ClusterReport, layoutOf, portIsFree } from "@keelson/supervisor";
+import { encrypterOf, readEncryptionConfig } from "@keelson/service-apiserver/check-files";
+import { type Layout, layoutOf, portIsFree } from "@keelson/supervisor";
 import { saveIdentity } from "./cluster-file.ts";
 import { startCluster } from "./cluster.ts";
+import { keyringFileOf } from "./encryption.ts";
 import { portsInUse } from "./layout.ts";
 import { forkNodesFile } from "./node-processes.ts";
 import type { ClusterOptions } from "./options.ts";
+import { storeClient } from "./store-client.ts";
 
 export type ForkContents = {
   readonly portBase: number;
@@ -26,7 +27,6 @@ export type ForkContents = {
 
 const storeReadyMs = 60_000;
 const writesAtOnce = 64;
-const silent: Logger = { log: () => undefined, with: () => silent };
 
 /** One of each component, and no event log. */
 function optionsOf(portBase: number, nodes: number): ClusterOptions {
@@ -68,8 +68,7 @@ export async function createFork(dataDir: string, contents: ForkContents): Promi
   const running = await startCluster(request, dataDir, { onStep: () => undefined, onDown: () => undefined });
   try {
     await running.supervisor.allReady(storeReadyMs);
-    const { store } = (await askControl(layout.controlSocket, "GET", "/cluster")) as ClusterReport;
-    await fill(store, contents);
+    await fill(options, layout, contents);
   } finally {
     await running.stop();
   }
@@ -77,21 +76,19 @@ export async function createFork(dataDir: string, contents: ForkContents): Promi
   saveIdentity(layout.clusterFile, { ...running.identity, options: { ...running.identity.options, ...options } });
 }
 
-async function fill(store: ClusterReport["store"], { entries, revision }: ForkContents): Promise<void> {
-  const pem = (path: string | undefined): string => readFileSync(path ?? "", "utf8");
-  const client = createEtcdClient({
-    rpcClient: createGrpcClient(),
-    endpoints: store.endpoints,
-    tls: { ca: pem(store.ca), certificate: pem(store.cert), key: pem(store.key) },
-    clock: createNodeClock(),
-    telemetry: { logger: silent },
-  });
+/** Secrets are encrypted before they are written, so that the store's files never have their values. */
+async function fill(options: ClusterOptions, layout: Layout, { entries, revision }: ForkContents): Promise<void> {
+  const config = readEncryptionConfig(readFileSync(keyringFileOf(layout), "utf8"));
+  assert(config.ok, "the generated keys are a valid configuration");
+  const tools = { ciphers: createNodeCiphers(), entropy: createNodeEntropy(), clock: createNodeClock() };
+  const encrypter = encrypterOf(config.value, tools);
+  const client = storeClient(options, layout);
   const cause = { actor: "system:apiserver", why: `forked from revision ${revision}`, at: Date.now() };
+  const write = async ({ key, value }: ForkContents["entries"][number]): Promise<unknown> =>
+    client.create(key, await encrypter.encrypt(utf8(key), utf8(value)), { cause });
   try {
     for (let at = 0; at < entries.length; at += writesAtOnce)
-      await Promise.all(
-        entries.slice(at, at + writesAtOnce).map(({ key, value }) => client.create(key, utf8(value), { cause })),
-      );
+      await Promise.all(entries.slice(at, at + writesAtOnce).map(write));
   } finally {
     client.close();
   }

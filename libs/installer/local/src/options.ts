@@ -91,6 +91,12 @@ export const upFlags = {
     default: undefined,
     help: "URL of a registry mirror for all image pulls (containerd only); it is kept for later starts, and empty removes it",
   },
+  "share-path": {
+    kind: "list",
+    default: [],
+    help: "files or directories of this host that hostPath volumes on all nodes may read and write; they are added to the stored ones",
+  },
+  "unshare-path": { kind: "list", default: [], help: "stored shared paths to remove" },
   "cloud-provider": {
     kind: "string",
     default: "none",
@@ -137,6 +143,10 @@ export type ClusterOptions = {
   /** The size of each member's archive, and how long it keeps the earlier values of Secrets. 0 sets no limit. */
   readonly historyBytes?: number | undefined;
   readonly historySecretsMs?: number | undefined;
+  /** Absolute paths of the host that are mounted on every node. Absent in directories of 0.8 and earlier. */
+  readonly sharedPaths?: readonly string[] | undefined;
+  /** For a cluster of 0.8 or earlier, whose volumes may have data anywhere on the host: nodes see all of it, copied on write. */
+  readonly showsHostFiles?: boolean;
   /** The parts that `--disable` named. */
   readonly disabled?: readonly string[];
   /** Absent: none. */
@@ -163,6 +173,7 @@ export type UpRequest = {
   readonly runtime?: "auto" | NodeRuntime | undefined;
   /** The stored flags to remove; their values do not count. */
   readonly removedExtraArgs?: ExtraArgs | undefined;
+  readonly unsharedPaths?: readonly string[];
   /** The user has agreed to the installation of missing programs. */
   readonly installsPackages?: boolean;
   /** Names of the flags that were given. For an existing data directory they must match the stored values. */
@@ -217,6 +228,7 @@ export function parseUp(argv: readonly string[], env: Readonly<Record<string, st
         apiservers: values.apiservers,
         schedulers: values.schedulers,
         extraArgs,
+        sharedPaths: values["share-path"].map((path) => resolve(path)),
         registryMirror,
         deschedulerIntervalMs: values["descheduler-interval"],
         schedulerConfig: values["scheduler-config"] ? resolve(values["scheduler-config"]) : undefined,
@@ -236,6 +248,7 @@ export function parseUp(argv: readonly string[], env: Readonly<Record<string, st
       otlpEndpoint: values["otlp-endpoint"],
       runtime: (values.runtime ?? "auto") as UpRequest["runtime"],
       removedExtraArgs,
+      unsharedPaths: values["unshare-path"].map((path) => resolve(path)),
       installsPackages: values["install-packages"],
       given: new Set([...parsed.given, ...implied]),
     },

@@ -14,7 +14,7 @@ export type NodeControl = {
   readonly act: (action: NodeAction, name: string) => Promise<void>;
 };
 
-export const nodeActions = ["start", "stop", "destroy"] as const;
+export const nodeActions = ["start", "stop", "kill", "destroy"] as const;
 export type NodeAction = (typeof nodeActions)[number];
 
 export type ControlHandlers = {
@@ -22,11 +22,13 @@ export type ControlHandlers = {
   readonly nodes: NodeControl;
   /** What `GET /cluster` answers. */
   readonly describe: () => Promise<unknown>;
-  /** Called by `POST /down`; the answer is sent when it resolves. */
-  readonly down: () => Promise<void>;
+  /** Called by `POST /down` and `/down?force`; the answer is sent when it resolves. */
+  readonly down: (isForced: boolean) => Promise<void>;
   /** Called after the answer to `POST /down` has been sent. */
   readonly exit: () => void;
 };
+
+const downUrls = ["/down", "/down?force"];
 
 export async function serveControl(socketPath: string, handlers: ControlHandlers): Promise<Server> {
   rmSync(socketPath, { force: true });
@@ -38,7 +40,7 @@ export async function serveControl(socketPath: string, handlers: ControlHandlers
       .then((body) => reply(200, body))
       .catch((error: unknown) => reply(error instanceof AppError ? 404 : 500, { error: messageOf(error) }))
       .finally(() => {
-        if (incoming.method !== "POST" || incoming.url !== "/down") return;
+        if (incoming.method !== "POST" || !downUrls.includes(incoming.url ?? "")) return;
         // The client may have disconnected, after Ctrl-C: then the response never closes.
         if (outgoing.destroyed) handlers.exit();
         else outgoing.once("close", handlers.exit);
@@ -54,8 +56,8 @@ export async function serveControl(socketPath: string, handlers: ControlHandlers
 async function route(method: string, url: string, handlers: ControlHandlers): Promise<unknown> {
   if (method === "GET" && url === "/cluster") return handlers.describe();
   if (method === "GET" && url === "/processes") return handlers.supervisor.states();
-  if (method === "POST" && url === "/down") {
-    await handlers.down();
+  if (method === "POST" && downUrls.includes(url)) {
+    await handlers.down(url !== "/down");
     return {};
   }
   const [, action, name] = /^\/([a-z]+)\/([a-z0-9-]+)$/.exec(url) ?? [];
@@ -82,6 +84,8 @@ function isAction(text: string | undefined): text is ProcessAction {
 
 /** A report is quick; a stop takes as long as the slowest process. Both last longer on a busy machine. */
 const answerLimitMs = { GET: 20_000, POST: 120_000 } as const;
+/** A shutdown also waits for the pods' grace periods. */
+const shutdownLimitMs = 20 * 60_000;
 
 /** The socket is missing, or nothing listens on it. */
 const notListening: ReadonlySet<string | undefined> = new Set([
@@ -110,7 +114,8 @@ export function askControl(socketPath: string, method: "GET" | "POST", url: stri
         else reject(new AppError("control.refused", body.error ?? `status ${response.statusCode}`));
       });
     });
-    const cancel = whenPassed(new Deadline(answerLimitMs[method]), () => {
+    const isShutdown = url === "/down" || url.startsWith("/node-stop/");
+    const cancel = whenPassed(new Deadline(isShutdown ? shutdownLimitMs : answerLimitMs[method]), () => {
       const hint = "stopped with Ctrl-Z? continue it with: fg";
       call.destroy(new AppError("control.silent", `the cluster's supervisor does not answer; ${hint}`));
     });

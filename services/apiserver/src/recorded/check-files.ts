@@ -11,6 +11,7 @@ import { readEgressRoutes } from "../egress/selector.ts";
 import { readEncryptionConfig } from "../encryption/config.ts";
 
 export { checkDecryption, type StoredValue, type ValueGroup } from "./check-decryption.ts";
+export { encrypterOf } from "./encrypt-values.ts";
 export { readEncryptionConfig };
 
 type ReadFile = (path: string) => string;

@@ -3,10 +3,11 @@ import { spawn } from "node:child_process";
 import { resolve } from "node:path";
 import { AppError } from "@keelson/base";
 import { askControl, type ClusterReport, layoutOf, type NodeReport } from "@keelson/supervisor";
-import { flagsHelp, parseFlags } from "@keelson/process";
+import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import type { Command } from "../command.ts";
+import { requireConfirmation } from "../history/confirm.ts";
 import { table } from "../render.ts";
-import { dataDirFlag } from "./running.ts";
+import { dataDirFlag, forceFlag } from "./running.ts";
 
 const list: Command = {
   name: "node list",
@@ -26,20 +27,40 @@ const list: Command = {
   },
 };
 
-const switches = (["start", "stop"] as const).map((action): Command => ({
-  name: `node ${action}`,
-  summary:
-    action === "start"
-      ? "power on a node of a local cluster"
-      : "power off a node of a local cluster, killing everything on it",
-  help: `keelson node ${action} NAME: power ${action === "start" ? "on" : "off"} a node of a local cluster.\n\n${flagsHelp(dataDirFlag)}`,
+const start: Command = {
+  name: "node start",
+  summary: "power on a node of a local cluster",
+  help: `keelson node start NAME: power on a node of a local cluster.\n\n${flagsHelp(dataDirFlag)}`,
   flags: dataDirFlag,
   run: async (argv) => {
     const { dataDir, words } = read(argv, 1);
-    await askControl(layoutOf(dataDir).controlSocket, "POST", `/node-${action}/${words[0]}`);
+    await askControl(layoutOf(dataDir).controlSocket, "POST", `/node-start/${words[0]}`);
     return 0;
   },
-}));
+};
+
+const stopFlags = { ...dataDirFlag, ...forceFlag };
+
+const stop: Command = {
+  name: "node stop",
+  summary: "shut down a node of a local cluster, or cut its power",
+  help: `keelson node stop NAME: stop the pods of a local cluster's node, and power it off. --force is a power cut.\n\n${flagsHelp(stopFlags)}`,
+  flags: stopFlags,
+  run: async (argv) => {
+    const { dataDir, words, values } = read(argv, 1, stopFlags);
+    await askControl(
+      layoutOf(dataDir).controlSocket,
+      "POST",
+      `/node-${values.force === true ? "kill" : "stop"}/${words[0]}`,
+    );
+    return 0;
+  },
+};
+
+const destroyFlags = {
+  ...dataDirFlag,
+  yes: { kind: "bool", default: false, help: "do not ask" },
+} as const satisfies FlagSpec;
 
 const destroy: Command = {
   name: "node destroy",
@@ -47,10 +68,13 @@ const destroy: Command = {
   help: `keelson node destroy NAME: power off a node of a local cluster, and delete its images, volumes and logs. With --cloud-provider local,
 its Node is then deleted. keelson node start, or the next keelson up, creates it again.
 
-${flagsHelp(dataDirFlag)}`,
-  flags: dataDirFlag,
-  run: async (argv) => {
-    const { dataDir, words } = read(argv, 1);
+${flagsHelp(destroyFlags)}`,
+  flags: destroyFlags,
+  run: async (argv, context) => {
+    const { dataDir, words, values } = read(argv, 1, destroyFlags);
+    const hasDisk = (await nodes(dataDir)).some(({ name, runtime }) => name === words[0] && runtime !== "hollow");
+    const question = `Erase the disk of ${words[0]} in ${dataDir}, with the data of its volumes?`;
+    if (hasDisk && values.yes !== true) await requireConfirmation(context, { question, flag: "--yes" });
     await askControl(layoutOf(dataDir).controlSocket, "POST", `/node-destroy/${words[0]}`);
     return 0;
   },
@@ -82,16 +106,22 @@ const shell: Command = {
   },
 };
 
-export const nodeCommands: readonly Command[] = [list, ...switches, destroy, shell];
+export const nodeCommands: readonly Command[] = [list, start, stop, destroy, shell];
 
 async function nodes(dataDir: string): Promise<readonly NodeReport[]> {
   return ((await askControl(layoutOf(dataDir).controlSocket, "GET", "/cluster")) as ClusterReport).nodes;
 }
 
-function read(argv: readonly string[], count: number): { dataDir: string; words: readonly string[] } {
-  const parsed = parseFlags(dataDirFlag, { argv });
+type Arguments = {
+  readonly dataDir: string;
+  readonly words: readonly string[];
+  readonly values: { readonly "data-dir": string; readonly force?: boolean; readonly yes?: boolean };
+};
+
+function read(argv: readonly string[], count: number, flags = dataDirFlag): Arguments {
+  const parsed = parseFlags(flags, { argv });
   if (!parsed.ok) throw new AppError("cli.usage", parsed.problems.join("; "));
   if (parsed.positional.length !== count)
     throw new AppError("cli.usage", count === 0 ? "no arguments expected" : "one node name expected");
-  return { dataDir: resolve(parsed.values["data-dir"]), words: parsed.positional };
+  return { dataDir: resolve(parsed.values["data-dir"]), words: parsed.positional, values: parsed.values };
 }

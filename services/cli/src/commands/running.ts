@@ -21,23 +21,38 @@ const statusFlags = {
   kubeconfig: { kind: "string", default: "", help: "show all machines of the cluster in this kubeconfig" },
 } as const satisfies FlagSpec;
 
+export const forceFlag = {
+  force: { kind: "bool", default: false, help: "kill containers at once, without their pods' grace periods" },
+} as const satisfies FlagSpec;
+
+const downFlags = { ...dataDirFlag, ...forceFlag };
+
+/** A stop that takes longer than this says what it waits for. */
+const quietStopMs = 5_000;
+
 export const downCommand: Command = {
   name: "down",
   summary: "stop a local cluster and keep its data",
-  help: `keelson down: stop every process that was started for a data directory. The data is kept.\n\n${flagsHelp(dataDirFlag)}`,
-  flags: dataDirFlag,
+  help: `keelson down: stop every process that was started for a data directory. Pods get their grace periods, and run again
+after keelson up. The data is kept.\n\n${flagsHelp(downFlags)}`,
+  flags: downFlags,
   run: async (argv, context) => {
-    const { dataDir, names } = readDataDir(argv);
-    if (names.length > 0) throw usage(["no arguments expected"]);
+    const parsed = parseFlags(downFlags, { argv });
+    if (!parsed.ok) throw usage(parsed.problems);
+    if (parsed.positional.length > 0) throw usage(["no arguments expected"]);
+    const { force } = parsed.values;
+    const dataDir = resolve(parsed.values["data-dir"]);
+    if (!force && context.interactive)
+      setTimeout(() => context.err("still stopping; --force does not wait for pods\n"), quietStopMs).unref();
     const layout = layoutOf(dataDir);
     try {
-      await askControl(layout.controlSocket, "POST", "/down");
+      await askControl(layout.controlSocket, "POST", force ? "/down?force" : "/down");
       context.err("stopped\n");
       return 0;
     } catch (error) {
       if (!(error instanceof AppError && error.code === "control.not-running")) throw error;
     }
-    const left = await clearCluster(dataDir);
+    const left = await clearCluster(dataDir, force);
     context.err(left.length === 0 ? `nothing runs on ${dataDir}\n` : `stopped ${left.join(", ")}\n`);
     return 0;
   },
@@ -53,6 +68,7 @@ If there is no local cluster, it does so using $KUBECONFIG or ~/.kube/config.\n\
   run: async (argv, context) => {
     const parsed = parseFlags(statusFlags, { argv });
     if (!parsed.ok) throw usage(parsed.problems);
+    if (parsed.positional.length > 0) throw usage(["no arguments expected"]);
     const { values, given } = parsed;
     const dataDir = resolve(values["data-dir"]);
     const kubeconfigs = statusKubeconfigs({ ...values, dataDir, given }, context.env);

@@ -88,13 +88,17 @@ async function foreground(request: UpRequest, dataDir: string, context: CommandC
   let stopping = false;
   // A signal may arrive while certificates and nodes are being created. They are then cleaned up once that step has
   // finished.
-  const stop = (): void => {
+  const stop = (signal?: NodeJS.Signals): void => {
+    const isForced = stopping && signal === "SIGINT";
     if (!stopping) {
       systemd?.stopping();
-      progress.step("stopping");
+      const hasContainers = cluster?.identity.options.runtime === "containerd";
+      progress.step(
+        signal === "SIGINT" && hasContainers ? "stopping; another Ctrl-C kills the pods at once" : "stopping",
+      );
     }
     stopping = true;
-    cluster?.stop().then(
+    cluster?.stop(isForced).then(
       () => ended(0),
       (error: unknown) => {
         context.problem(messageOf(error));

@@ -46,7 +46,7 @@ export function shutdownPeriodsOf(
   if ([totalMs, criticalMs].some((ms) => ms !== 0 && ms < 1_000))
     problems.push("a shutdown grace period must be 0 or at least 1s");
   if (byPriority.length > 0) return byPriority.map((item) => periodOf(item, problems));
-  if (totalMs === 0) return values["shutdown-file"] === undefined ? [] : periodsWithFile;
+  if (totalMs === 0) return values["shutdown-file"] ? periodsWithFile : [];
   return [
     { priority: 0, seconds: Math.floor((totalMs - criticalMs) / 1000) },
     { priority: criticalPriority, seconds: Math.floor(criticalMs / 1000) },

@@ -37,7 +37,7 @@ export function shutdownLimitMs(periods: readonly ShutdownPeriod[]): number {
 export async function stopPodsIfHostStops(world: NodeShutdownWorld): Promise<void> {
   const { logger, manager, periods } = world;
   if (periods.length === 0 || !(await isHostStopping(world))) return;
-  const isUntilRestart = world.shutdownFile !== undefined;
+  const isUntilRestart = Boolean(world.shutdownFile);
   manager.rejectNewPods({ ...shutdownRejection, isUntilRestart });
   world.onShutdown();
   const active = manager.pods().filter(({ status }) => !isTerminalPhase(status?.phase));
@@ -55,7 +55,7 @@ export async function stopPodsIfHostStops(world: NodeShutdownWorld): Promise<voi
 }
 
 async function isHostStopping({ disk, logger, programs, shutdownFile }: NodeShutdownWorld): Promise<boolean> {
-  if (shutdownFile !== undefined) return disk.exists(shutdownFile);
+  if (shutdownFile) return disk.exists(shutdownFile);
   try {
     const { stdout } = await programs.run("systemctl", ["is-system-running"], { timeoutMs: systemStateTimeoutMs });
     return stdout.trim() === "stopping";

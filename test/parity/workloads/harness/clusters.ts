@@ -64,6 +64,7 @@ async function keelsonCluster(directory: string, ipFamilies: readonly IpFamilyNa
     `--nodes=${nodes.length}`,
     "--runtime=containerd",
     "--disable=load-balancer",
+    "--share-path=/mnt",
     `--ip-families=${ipFamilies.join(",")}`,
     mirror,
   ];
@@ -75,7 +76,8 @@ async function keelsonCluster(directory: string, ipFamilies: readonly IpFamilyNa
   const processesOf = (what: Restart) =>
     cluster.report.processes.filter(({ kind }) => kind === (what === "runtime" ? "runtime" : "node"));
   const forAll = async (verb: "stop" | "start", what: Restart): Promise<void> => {
-    if (what === "node") await Promise.all(nodes.map(({ name }) => command("node", verb, name)));
+    const force = verb === "stop" ? ["--force"] : [];
+    if (what === "node") await Promise.all(nodes.map(({ name }) => command("node", verb, ...force, name)));
     else await Promise.all(processesOf(what).map(({ name }) => command(verb, name)));
   };
   return {

@@ -1,9 +1,11 @@
-// Controls whole nodes of a running cluster: `stop` is a power cut for everything on the node, and `start` boots it
-// again. `destroy` also erases its disk; until it is started again, its machine does not exist.
+// Controls whole nodes of a running cluster: `stop` shuts a node down, `kill` is a power cut, and `start` boots it
+// again. `destroy` cuts the power and erases its disk; until it is started again, its machine does not exist.
 import { AppError } from "@keelson/base";
 import type { NodeControl, NodeReport, ProcessAction, ProcessSpec, Supervisor } from "@keelson/supervisor";
-import { eraseDisk, isOn, onNode, powerOff, powerOn } from "./node-machine.ts";
+import { eraseDisk } from "./node-disk.ts";
+import { isOn, onNode, powerOff, powerOn } from "./node-machine.ts";
 import type { RealNodes } from "./real-nodes.ts";
+import { stopPods } from "./shut-down.ts";
 
 /** `onChange` gets the nodes that exist: at once, and after each action. */
 export function createNodeControl(
@@ -17,6 +19,17 @@ export function createNodeControl(
     specs.filter(({ node }) => node === name).map((spec) => spec.name);
   const machineOf = (name: string) => realNodes?.machines.find((machine) => machine.name === name);
   const destroyed = new Set<string>();
+  /** By node: the shutdown that is under way, and what cuts it short. */
+  const shutdowns = new Map<string, { readonly done: Promise<void>; readonly force: AbortController }>();
+  const turnOff = async (name: string, force: AbortSignal): Promise<void> => {
+    const machine = machineOf(name);
+    if (machine !== undefined) await stopPods(machine, supervisor, force);
+    // In one tick: `kill` leaves no time to clean up, and `stop` prevents the restart and waits for the exit.
+    await Promise.all([...actOnAll("kill", name), ...actOnAll("stop", name)]);
+    if (machine !== undefined) await powerOff(machine, force);
+  };
+  const actOnAll = (action: ProcessAction, name: string): readonly Promise<void>[] =>
+    processesOf(name).map((process) => supervisor.act(action, process));
   const control: NodeControl = {
     list: () =>
       names
@@ -37,17 +50,18 @@ export function createNodeControl(
       if (!names.includes(name))
         throw new AppError("local.unknown-node", `no node named ${name}; there are ${names.join(", ")}`);
       const machine = machineOf(name);
-      const all = (step: ProcessAction): readonly Promise<void>[] =>
-        processesOf(name).map((process) => supervisor.act(step, process));
       if (action === "start") {
-        if (machine !== undefined) await powerOn(machine);
+        await shutdowns.get(name)?.done;
+        if (machine !== undefined && realNodes !== undefined) await powerOn(machine, realNodes.mountCommand);
         destroyed.delete(name);
-        await Promise.all(all("start"));
+        await Promise.all(actOnAll("start", name));
         return onChange(control.list());
       }
-      // In one tick: `kill` leaves no time to clean up, and `stop` prevents the restart and waits for the exit.
-      await Promise.all([...all("kill"), ...all("stop")]);
-      if (machine !== undefined) await powerOff(machine);
+      const force = shutdowns.get(name)?.force ?? new AbortController();
+      if (action !== "stop") force.abort();
+      const done = shutdowns.get(name)?.done ?? turnOff(name, force.signal).finally(() => shutdowns.delete(name));
+      shutdowns.set(name, { done, force });
+      await done;
       if (action === "destroy") {
         if (machine !== undefined) eraseDisk(machine);
         destroyed.add(name);

@@ -4,8 +4,8 @@ import { existsSync, readdirSync, readFileSync, rmdirSync, statSync } from "node
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-/** The grace period of containers between SIGTERM and SIGKILL. */
-const graceMs = 1_000;
+/** Between SIGTERM and SIGKILL, for containers whose kubelet has not stopped them: the default of a pod. */
+const graceMs = 30_000;
 const killLimitMs = 5_000;
 const cgroupMounts = "/sys/fs/cgroup";
 
@@ -15,10 +15,8 @@ export type NodeHandles = {
   readonly cgroupRoot: string;
 };
 
-/** `power-cut`: SIGKILL only. `shutdown`: containers get SIGTERM and a grace period first. */
-export type Ending = "power-cut" | "shutdown";
-
-export async function endProcesses(traces: NodeHandles, ending: Ending): Promise<void> {
+/** With `force`, containers get SIGTERM and a grace period first, which that signal ends. Without it, SIGKILL only. */
+export async function endProcesses(traces: NodeHandles, force: AbortSignal | undefined): Promise<void> {
   const mounts = inodeOf(traces.mountHandle);
   const find = (): readonly number[] => processesOf(traces.cgroupRoot, mounts);
   if (find().length === 0) return;
@@ -27,10 +25,10 @@ export async function endProcesses(traces: NodeHandles, ending: Ending): Promise
     find().filter((pid) => inodeOf(`/proc/${pid}/ns/mnt`) === mounts),
     "SIGKILL",
   );
-  if (ending === "shutdown") {
+  if (force?.aborted === false) {
     signal(find(), "SIGTERM");
     const graceEnds = Date.now() + graceMs;
-    while (find().length > 0 && Date.now() < graceEnds) await sleep(20);
+    while (find().length > 0 && Date.now() < graceEnds && !force.aborted) await sleep(50);
   }
   const deadline = Date.now() + killLimitMs;
   for (let left = find(); left.length > 0 && Date.now() < deadline; left = find()) {

@@ -15,14 +15,18 @@ import {
 } from "@keelson/components";
 import type { ClusterIdentity } from "../cluster-file.ts";
 import { removeBridgeForwarding } from "./bridge-forwarding.ts";
+import { hostMountsOf } from "./host-mounts.ts";
 import { removeBridge } from "./machine-bridge.ts";
 import { machineNetwork, type MachineNetwork } from "./machine-network.ts";
+import { ownRootCommand } from "./node-disk.ts";
 import { nodeAddresses, type NodeMachine, powerOff, powerOn } from "./node-machine.ts";
 import { removeCgroups } from "./node-processes.ts";
 
 export type RealNodes = {
   readonly network: MachineNetwork;
   readonly machines: readonly NodeMachine[];
+  /** Returns the command that sets up a node's mounts. */
+  readonly mountCommand: (machine: NodeMachine) => readonly string[];
   /** Images that every node has from the start. */
   readonly images: readonly NodeImage[];
   /** The preloaded image that responds to HTTP with its pod's name, and its port. */
@@ -59,7 +63,16 @@ export function realNodesOf(
   });
   const web = images.find(({ reference }) => /\/web:/.test(reference));
   const isMirrorRemoved = identity.options.registryMirror === "";
-  return { network, machines, images, isMirrorRemoved, sample: { image: web?.reference ?? "", port: 80 } };
+  const mountCommand = (machine: NodeMachine) =>
+    ownRootCommand(machine, hostMountsOf(machine, identity.options, layout));
+  return {
+    network,
+    machines,
+    mountCommand,
+    images,
+    isMirrorRemoved,
+    sample: { image: web?.reference ?? "", port: 80 },
+  };
 }
 
 /** Short, because it contains sockets. Like the namespaces that it holds, it does not survive a reboot. */
@@ -70,12 +83,13 @@ function runRoot({ token }: ClusterIdentity): string {
 export async function powerOnAll(nodes: RealNodes, registryMirror: string | undefined): Promise<void> {
   for (const machine of nodes.machines) {
     writeRuntimeConfig(nodes, machine, registryMirror);
-    await powerOn(machine);
+    await powerOn(machine, nodes.mountCommand);
   }
 }
 
-export async function powerOffAll({ network, machines }: RealNodes): Promise<void> {
-  await Promise.all(machines.map((machine) => powerOff(machine, "shutdown")));
+/** `force` is as for `powerOff`. */
+export async function powerOffAll({ network, machines }: RealNodes, force?: AbortSignal): Promise<void> {
+  await Promise.all(machines.map((machine) => powerOff(machine, force)));
   removeBridge(network);
   await removeBridgeForwarding(network);
   for (const machine of machines.slice(0, 1)) {
@@ -96,8 +110,8 @@ function writeRuntimeConfig(
     throw new AppError("local.no-containers", "runc, the CNI plug-ins or the pause image are missing");
   const folder = join(dataDirectory, "etc/containerd");
   mkdirSync(join(folder, "certs.d", "_default"), { recursive: true });
-  // Containers that do not run as root must be able to traverse it.
-  chmodSync(dataDirectory, 0o711);
+  // Containers that do not run as root must be able to read the node's root.
+  chmodSync(dataDirectory, 0o755);
   if (hasNetworkAddOn) {
     addStandardPlugins(cni, join(dataDirectory, sharedCniFolder));
     rmSync(join(dataDirectory, "etc/cni/net.d/10-keelson.conflist"), { force: true });
@@ -116,11 +130,11 @@ function writeRuntimeConfig(
 }
 
 /** Removes what is left of a cluster's nodes in the kernel, even if its supervisor was killed. */
-export async function clearNodes(identity: ClusterIdentity, layout: Layout): Promise<void> {
+export async function clearNodes(identity: ClusterIdentity, layout: Layout, force: AbortSignal): Promise<void> {
   const root = runRoot(identity);
   if (identity.options.runtime !== "containerd" || !existsSync(root)) return;
   // An earlier run may have had more nodes.
   const nodes = Math.max(identity.options.nodes, ...readdirSync(root).map((name) => Number(name.replace("node-", ""))));
   const left = realNodesOf({ ...identity, options: { ...identity.options, nodes } }, layout, []);
-  if (left !== undefined) await powerOffAll(left);
+  if (left !== undefined) await powerOffAll(left, force);
 }

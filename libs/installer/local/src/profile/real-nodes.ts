@@ -15,6 +15,7 @@ import { addOnReplicas, ports } from "../layout.ts";
 import { perFamily } from "../machines/machine-network.ts";
 import { onNode } from "../machines/node-machine.ts";
 import type { RealNodes } from "../machines/real-nodes.ts";
+import { shutdownFile } from "../machines/shut-down.ts";
 import { numbered, onLoopback, type ProfileInput } from "./input.ts";
 import { logStoreAccess } from "./log-store.ts";
 
@@ -85,7 +86,7 @@ export function realNodes(
         kubeconfig: input.layout.run("proxy.kubeconfig"),
         nodeName,
         clusterCidr,
-        reachabilityStateFile: input.layout.run(`${nodeName}-reachability.json`),
+        reachabilityStateFile: "/run/keelson-reachability.json",
       }),
       kubeletSpec(
         { ...instance(nodeName, healthPorts.kubelet), after: [containerd.name] },
@@ -98,6 +99,7 @@ export function realNodes(
           runtimeSocket: socket,
           port: 10_250,
           cgroupRoot,
+          shutdownFile,
           hasCloudProvider: input.identity.options.cloudProvider !== undefined,
           dns: { address: network.families[0].dnsAddress, domain: localDnsDomain },
           showsSharedProcesses: i === 0,
