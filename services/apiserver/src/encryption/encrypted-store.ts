@@ -28,6 +28,13 @@ export function createEncryptedStore(store: EtcdClient, transformer: Transformer
   };
   const decryptWrite = async (written: StoreWrite): Promise<StoreWrite> =>
     written.ok || written.current === undefined ? written : { ...written, current: await decrypt(written.current) };
+  const covers = (key: string): boolean => transformer.covers(utf8(key));
+  // Most writes have nothing to do with an encrypted resource, and must cost no more than without encryption.
+  const isPlainWrite = (key: string, { guard, conditions = [], changes = [] }: StoreWriteOptions = {}): boolean =>
+    !covers(key) &&
+    (guard === undefined || !covers(guard.key)) &&
+    !conditions.some((one) => one.kind === "value" && covers(one.key)) &&
+    !changes.some((one) => covers(one.key));
   const guarded = (how: StoreWriteOptions | undefined): StoreWriteOptions | undefined => {
     const guard = how?.guard;
     if (guard === undefined) return how;
@@ -58,6 +65,15 @@ export function createEncryptedStore(store: EtcdClient, transformer: Transformer
       ),
     };
   };
+  const encrypting: Pick<EtcdClient, "create" | "update" | "delete"> = {
+    create: async (key, value, how) =>
+      decryptWrite(await store.create(key, await transformer.encrypt(utf8(key), value), await encryptOptions(how))),
+    update: async (key, value, expected, how) =>
+      decryptWrite(
+        await store.update(key, await transformer.encrypt(utf8(key), value), expected, await encryptOptions(how)),
+      ),
+    delete: async (key, expected, how) => decryptWrite(await store.delete(key, expected, await encryptOptions(how))),
+  };
   return {
     confirmKey: (key) => transformer.confirmKey(utf8(key)),
     isStale: (entry) => stale.has(entry),
@@ -73,13 +89,10 @@ export function createEncryptedStore(store: EtcdClient, transformer: Transformer
         if (how?.keysOnly === true || how?.countOnly === true) return read;
         return { ...read, entries: await Promise.all(read.entries.map(decrypt)) };
       },
-      create: async (key, value, how) =>
-        decryptWrite(await store.create(key, await transformer.encrypt(utf8(key), value), await encryptOptions(how))),
-      update: async (key, value, expected, how) =>
-        decryptWrite(
-          await store.update(key, await transformer.encrypt(utf8(key), value), expected, await encryptOptions(how)),
-        ),
-      delete: async (key, expected, how) => decryptWrite(await store.delete(key, expected, await encryptOptions(how))),
+      create: (key, value, how) => (isPlainWrite(key, how) ? store : encrypting).create(key, value, how),
+      update: (key, value, expected, how) =>
+        (isPlainWrite(key, how) ? store : encrypting).update(key, value, expected, how),
+      delete: (key, expected, how) => (isPlainWrite(key, how) ? store : encrypting).delete(key, expected, how),
       watch: (how, handler, scope) =>
         store.watch(
           how,
@@ -136,6 +149,7 @@ export function decryptRecord(
   transformer: Transformer,
   record: RevisionRecord,
 ): RevisionRecord | Promise<RevisionRecord> {
+  if (!record.events.some(({ key }) => transformer.covers(key))) return record;
   const events = record.events.map((event) => {
     if (event.type === "delete") return event;
     try {

@@ -67,6 +67,11 @@ export class Transformer {
     if (first instanceof KmsV2 && !first.isFailing) await first.check();
   }
 
+  /** False if values of this key are stored as they are. Secrets can get a key at any time. */
+  covers(key: Uint8Array): boolean {
+    return this.#providersOf(key).length > 0 || resourceOfKey(key) === "secrets";
+  }
+
   encrypt(key: Uint8Array, value: Uint8Array): Uint8Array | Promise<Uint8Array> {
     this.#reloadDefault(key);
     return this.#providersOf(key)[0]?.encrypt(key, value) ?? value;
