@@ -5,6 +5,7 @@ import { AppError, formatDuration } from "@keelson/base";
 import {
   advanceEncryption,
   type EncryptedCluster,
+  keyringFileName,
   readKeyring,
   requestRotation,
   unfinishedEncryption,
@@ -46,7 +47,9 @@ cluster. After an interruption, run it again.\n\n${flagsHelp(flags)}`,
       );
     } else {
       const { name, cluster: settings } = loadSettings(target.files.settings);
-      await requireGeneratedKeys(settings.extraArgs?.["apiserver"]?.["encryption-provider-config"]);
+      const ownFile = settings.extraArgs?.["apiserver"]?.["encryption-provider-config"];
+      // The flag names the generated file after a rollback to 0.8.
+      if (ownFile !== target.files.pki(keyringFileName)) await requireGeneratedKeys(ownFile);
       options.say(`cluster: ${settings.clusterName}, of the machine ${name}`);
       await withMachineEncryption(target.files, (cluster) => rotate(cluster, options));
     }

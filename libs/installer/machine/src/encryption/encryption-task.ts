@@ -22,7 +22,7 @@ import { memberIdText, storeAccess } from "../store/store-access.ts";
 import { storeClient } from "../store/store-client.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
 import { answerRequests, followKeys } from "./key-transfer.ts";
-import { followEveryMs, followQuicklyMs, rewriteRetryMs } from "./limits.ts";
+import { followEveryMs, rewriteRetryMs, waitingPauseMsMax, waitingPauseMsMin } from "./limits.ts";
 import { encryptedCluster } from "./machine-cluster.ts";
 import { ownKeys, type PublishedKeys, type PublishedState, publishKeys, readPublishedKeys } from "./published-keys.ts";
 
@@ -70,6 +70,8 @@ class KeyFollower {
   /** The entries with which this agent last looked at all stored Secrets. */
   #scanned: string | undefined;
 
+  #waiting = { state: "", pauseMs: waitingPauseMsMin };
+
   constructor(context: AgentContext) {
     this.#context = context;
   }
@@ -96,8 +98,10 @@ class KeyFollower {
     const unfinished = await unfinishedEncryption(encryptedCluster(files, settings.name, store));
     const isSettled = unfinished === undefined && (outcome ?? "done") === "done" && settings.operation === undefined;
     this.#settled = isSettled ? state : undefined;
-    const isPassingKeys = unfinished !== undefined && own.keys.length > 0;
-    const pauseMs = isPassingKeys ? followQuicklyMs : followEveryMs;
+    // The others usually follow within moments. A machine that is off, or has yet to be upgraded, can take days.
+    const pauseMs =
+      state === this.#waiting.state ? Math.min(2 * this.#waiting.pauseMs, waitingPauseMsMax) : waitingPauseMsMin;
+    this.#waiting = { state, pauseMs };
     return { againMs: outcome === "failed" ? rewriteRetryMs : pauseMs, warnings: [unfinished ?? []].flat() };
   }
 
