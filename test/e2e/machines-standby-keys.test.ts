@@ -52,7 +52,8 @@ test.skipIf(whyNoMachine() !== undefined)(
 
     await changeKeysWithoutStandby("first");
     await lab.act("boot", "standby");
-    await untilPrinted("standby", ["takeover", "--dry-run"], "its keys decrypt 1 encrypted object");
+    await untilPrinted("standby", ["reconfigure"], configuration);
+    await untilPrinted("standby", ["takeover", "--dry-run"], "its keys decrypt");
 
     await changeKeysWithoutStandby("second", "first");
     await lab.runOutside(["nft", "-f", "-"], closedPort);

@@ -63,7 +63,15 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${earlierC
     await setSecret("db", values.current);
     await setSecret("gone", values.deleted);
     await lab.kubectl("cp-1", "delete", "secret", "gone");
-    await lab.kubectl("cp-1", "create", "namespace", "ledger");
+    const revision = await lab.kubectl(
+      "cp-1",
+      "create",
+      "namespace",
+      "ledger",
+      "-o=jsonpath={.metadata.resourceVersion}",
+    );
+    // This moves the earlier values to the archive.
+    await keelson("cp-1", "etcdctl", "compact", revision);
     const servers = controlPlanes.map((name) => `https://${lab.address(name)}:6443`);
     ledger = lab.start("cp-1", [process.execPath, ledgerProgram, adminKubeconfig, "ledger", ...servers]);
   }, limitMs);
@@ -80,7 +88,8 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${earlierC
     expect(await copiesOf(keyringFile)).toEqual(names.map(() => undefined));
     const found = await searchMachines(lab, ["cp-1"], Object.values(values));
     expect(new Set(found.map(({ marker }) => marker))).toEqual(new Set(Object.values(values)));
-    expect(found.map(({ path }) => path)).toContain("cp-1:/var/lib/keelson/before-rollout.db");
+    for (const place of ["/before-rollout.db", "/archive/", "/wal/"])
+      expect(found.map(({ path }) => path)).toContainEqual(expect.stringContaining(place));
   });
 
   test("ends encrypted and backed up, and loses no write", async () => {
