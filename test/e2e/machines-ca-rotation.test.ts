@@ -136,6 +136,7 @@ describe("credentials of a cluster on several machines", () => {
     // These two know only the old CA. They can still verify the server, which rejects them.
     expect(await errorOf(oldAdmin)).toMatch(/Unauthorized|logged in|Forbidden.*anonymous/);
     expect(await errorOf(oldToken)).toMatch(/Unauthorized|logged in/);
+    expect((await kubectl(m3.kubeconfig, "get", "secrets", "-n", "kube-system")).out).not.toContain("bootstrap-token");
     expect(await errorOf(save("after.conf", await create("after", "--role=view")))).toBe("");
     expect(await kubectl(m3.kubeconfig, "get", "--raw", "/api/v1/nodes/m1/proxy/healthz")).toMatchObject({ code: 0 });
     expect((await kubectl(m3.kubeconfig, "get", "node", "w4")).out).toMatch(/^w4 +Ready /m);
