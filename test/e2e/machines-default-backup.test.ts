@@ -28,12 +28,11 @@ async function objectsOn(machine: LabMachine): Promise<Record<string, unknown>> 
   const served = await outputOf(lab.kubectl(machine, "api-resources", "--verbs=list,create", "--output=name"));
   const resources = served.split("\n").filter((name) => name !== "" && !ofMachines.test(name));
   const listed = await outputOf(lab.kubectl(machine, "get", resources.join(), "--all-namespaces", "--output=json"));
-  const entries = (JSON.parse(listed) as { items: readonly Item[] }).items.map(
-    ({ metadata, status: _, ...content }) => {
-      const { namespace = "", name, uid } = metadata as Record<string, string>;
-      return [`${content.kind} ${namespace}/${name}`, { uid, ...content }] as const;
-    },
-  );
+  const entries = (JSON.parse(listed) as { items: readonly Item[] }).items.map((item) => {
+    const { metadata, status: _, ...content } = item;
+    const { namespace = "", name, uid } = metadata as Record<string, string>;
+    return [`${content.kind} ${namespace}/${name}`, { uid, ...content }] as const;
+  });
   return Object.fromEntries(entries.filter(([name]) => !rewritten.test(name)));
 }
 

@@ -137,7 +137,10 @@ describe("lifecycle commands", { timeout: 400_000 }, () => {
       }
       expect(await members(m2)).toBe(1);
       for (const machine of [m1, m3]) {
-        expect(await on(machine, "reset")).toMatchObject({ code: 0 });
+        const reset = await on(machine, "reset");
+        expect(reset).toMatchObject({ code: 0 });
+        const kept = /from before the restore in (.*)/.exec(reset.out)?.[1] ?? "";
+        expect(await keelson("backup", "verify", kept, "--data-dir", m2.dataDir)).toMatchObject({ code: 0 });
         await lab.join(machine, JSON.parse(restored.out).join.controlPlane);
       }
       expect(await members(m1)).toBe(3);

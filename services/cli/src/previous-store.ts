@@ -1,14 +1,14 @@
-// Turns the store that a restore has replaced on a machine into an encrypted backup. Left as a folder, it would hold the
-// Secrets beside their keys, and no command could restore it.
+// Turns a store that a restore has replaced, on this machine or on another, into an encrypted backup. Left as a folder, it would
+// hold the Secrets beside their keys, and no command could restore it.
 import { existsSync, rmSync, statSync, utimesSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { openLmdbStorage } from "@keelson/adapters/lmdb";
 import { createNodeDisk, lockDirectory } from "@keelson/adapters/node";
-import { ensureDirectory, openStorage, saveBackup } from "@keelson/backup";
+import { type BackupContents, ensureDirectory, openStorage, saveBackup } from "@keelson/backup";
 import { AppError, messageOf, must } from "@keelson/base";
 import { createStoreState } from "@keelson/etcd";
-import type { MachineFiles, Restored } from "@keelson/machine";
+import { loadSettings, type MachineFiles, machineManifest, type Restored } from "@keelson/machine";
 import {
   backupOfPreviousStore,
   clusterPassphrase,
@@ -41,6 +41,25 @@ export async function encryptPreviousStores(files: MachineFiles): Promise<readon
   });
 }
 
+/** Saves the store of a machine that a restore elsewhere has stopped, outside the folders that a reset removes. Returns the path. */
+export async function saveSupersededStore(files: MachineFiles): Promise<string> {
+  const settings = loadSettings(files.settings);
+  const path = join(files.root, "var/lib/keelson-superseded", `${settings.cluster.storeToken}.backup`);
+  if (existsSync(path)) return path; // an earlier reset was interrupted
+  const passphrase = clusterPassphrase(files);
+  // A store-only machine has no key, so its snapshot shows no Secret.
+  if (passphrase === undefined && settings.role !== "store")
+    throw new AppError("backup.no-passphrase", "this machine has no passphrase to encrypt it with");
+  const archive =
+    passphrase === undefined
+      ? undefined
+      : { passphrase, manifest: machineManifest(files, settings, [settings.address]) };
+  const dataDir = files.layout.data("store");
+  await lockDirectory(dataDir);
+  await saveStoppedMember(dataDir, { path, archive });
+  return path;
+}
+
 async function lockAndEncrypt(files: MachineFiles, folder: string): Promise<string> {
   const { atime, mtime } = statSync(folder);
   await lockDirectory(folder);
@@ -53,7 +72,13 @@ async function encrypt(files: MachineFiles, folder: string): Promise<string> {
   try {
     const { atime, mtime } = statSync(folder);
     // The backup gets its name only when it is complete, and a folder that is partly removed must not replace it.
-    if (!existsSync(path)) await save(files, { folder, path });
+    if (!existsSync(path)) {
+      const passphrase = must(clusterPassphrase(files), "only a cluster with a passphrase lists its previous stores");
+      await saveStoppedMember(join(folder, "store"), {
+        path,
+        archive: { passphrase, manifest: previousManifest(files, folder) },
+      });
+    }
     // The file's time tells `keelson forget` that it is older than an erasure.
     utimesSync(path, atime, mtime);
     rmSync(folder, { recursive: true, force: true });
@@ -64,15 +89,12 @@ async function encrypt(files: MachineFiles, folder: string): Promise<string> {
   }
 }
 
-async function save(
-  files: MachineFiles,
-  { folder, path }: { readonly folder: string; readonly path: string },
+async function saveStoppedMember(
+  dataDir: string,
+  { path, archive }: Pick<BackupContents, "archive"> & { readonly path: string },
 ): Promise<void> {
-  const passphrase = must(clusterPassphrase(files), "only a cluster with a passphrase lists its previous stores");
-  const archive = { passphrase, manifest: previousManifest(files, folder) };
   const location = { kind: "local", path: dirname(path) } as const;
   ensureDirectory(location);
-  const dataDir = join(folder, "store");
   const storage = openLmdbStorage({ directory: join(dataDir, "data") });
   try {
     const state = createStoreState({ storage });

@@ -14,8 +14,7 @@ const keys = ["a", "b", "c", "d", "e", "f"];
 /** A replica records once a second that it has caught up. */
 const replicaCatchUpMs = 1_500;
 
-/** `recordedPosition`: what a replica has recorded as complete, which is all that a takeover promises to keep. */
-export type Member = Copy & { readonly launch: Launch; recordedPosition?: number };
+export type Member = Copy & { readonly launch: Launch };
 export type Backup = Copy & { readonly snapshot: string };
 
 export class Deployment {
@@ -122,7 +121,6 @@ export class Deployment {
   async letReplicasRecord(): Promise<void> {
     const replicas = this.current.replicas.filter((machine) => this.site.isRunning(machine));
     if (replicas.length > 0) await sleep(this.site, replicaCatchUpMs);
-    for (const machine of replicas) this.member(machine).recordedPosition = this.member(machine).position;
   }
 
   /** Removes a member that has never been part of the current history, although its flags name it. */

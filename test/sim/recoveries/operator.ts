@@ -145,8 +145,7 @@ export class Operator {
     const failure = await this.#startWith(machine, flag);
     if (failure !== undefined) return this.#followAdvice(machine, flag, failure);
     this.#run.count(source.history === deployment.current ? flag : `${flag} with an earlier history`);
-    const position = flag === "take-over" ? (source.recordedPosition ?? 0) : source.position;
-    await this.#adopt([machine], { history: source.history, position });
+    await this.#adopt([machine], { history: source.history, position: source.position });
     if (prng.chance(0.3)) {
       await sleep(this.#site, reactionMs);
       const again = await this.#startWith(machine, flag);
@@ -321,7 +320,7 @@ export class Operator {
       await deployment.checkMember(machine);
       const hasDroppedWrite = history.position < position;
       const revision = await history.put(machine, "b");
-      // A forced member may have kept that write, with the revision that the old store has now given to another.
+      // A member that went on alone may have kept that write, with the revision that the old store has now given to another.
       if (hasDroppedWrite || history.wasImported) deployment.excuseRevision(revision);
       this.#run.count("an old store ran beside the new one");
     }

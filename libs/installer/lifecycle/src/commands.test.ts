@@ -70,15 +70,19 @@ test.each<[string, (ports: LifecyclePorts) => Promise<void>]>([
   expect(performed).toEqual([]);
 });
 
-test("a stopped control plane from before a restore is reset without --force", async () => {
+test("a stopped control plane from before a restore is reset without --force, once its writes are saved", async () => {
   const performed: Step[] = [];
-  await reset(stoppedPorts("t", performed), false, refuse);
+  await expect(reset(stoppedPorts("t", performed), false, refuse)).rejects.toThrow("not confirmed");
+  expect(performed).toEqual([]);
+  await reset(stoppedPorts("t", performed), false, async (of) => expect(of).toBe("lost-writes"));
   expect(performed.at(-1)).toEqual({ kind: "wipe" });
 });
 
 test("the restore of another cluster with the same CA does not allow a reset", async () => {
   const performed: Step[] = [];
-  await expect(reset(stoppedPorts("other", performed), false, refuse)).rejects.toMatchObject({ code: "machine.no-majority" });
+  await expect(reset(stoppedPorts("other", performed), false, refuse)).rejects.toMatchObject({
+    code: "machine.no-majority",
+  });
   expect(performed).toEqual([]);
 });
 

@@ -33,13 +33,22 @@ export async function leave(ports: LifecyclePorts, name?: string): Promise<void>
   });
 }
 
-/** `confirmLastCopy` is called before the first step if the cluster may end with this machine. It throws to stop the reset. */
-export async function reset(ports: LifecyclePorts, force: boolean, confirmLastCopy: () => Promise<void>): Promise<void> {
+/**
+ * `beforeLastCopy` is called before the first step if the machine may hold the last copy of the whole cluster, or of the writes
+ * that a restore elsewhere has left behind. It throws to stop the reset.
+ */
+export async function reset(
+  ports: LifecyclePorts,
+  force: boolean,
+  beforeLastCopy: (of: "cluster" | "lost-writes") => Promise<void>,
+): Promise<void> {
   const machine = await observeMachine(ports);
   await runLocked(ports, { settings: lockerOf(machine), waitMs: leaveLockWaitMs }, async (store) => {
     const facts = await leaveFacts(ports, machine, store);
     const plan = planReset(facts, force);
-    if (!("reason" in plan) && mayHoldLastCopy(facts)) await confirmLastCopy();
+    if ("reason" in plan) return plan;
+    if (mayHoldLastCopy(facts)) await beforeLastCopy("cluster");
+    else if (isSuperseded(machine) && machine.memberId !== undefined) await beforeLastCopy("lost-writes");
     return plan;
   });
 }

@@ -13,15 +13,10 @@ export interface StoppedMemberOptions {
   readonly owner: LogOwner;
   /** The applied index of the member's state machine. */
   readonly appliedIndex: number;
-  /**
-   * The caller knows that the entries up to here are committed. The commit index in the WAL may be lower.
-   * With `Infinity`, the whole log counts as committed.
-   */
-  readonly knownCommitIndex: number;
 }
 
 export interface StoppedMember {
-  /** The committed entries that the state machine has yet to apply. */
+  /** The entries that the state machine has yet to apply. The whole log counts as committed. */
   readonly committed: readonly CommittedEntry[];
   /** The members after those entries. */
   readonly members: readonly Member[];
@@ -31,17 +26,16 @@ export interface StoppedMember {
 
 /** Writes nothing. Throws AppError `wal.damaged`, `wal.foreign` or `raft.state-mismatch`. */
 export async function readStoppedMember(options: StoppedMemberOptions): Promise<StoppedMember> {
-  const { disk, directory, owner, appliedIndex, knownCommitIndex } = options;
+  const { disk, directory, owner, appliedIndex } = options;
   // The size of a segment matters only to a writer.
   const log = await new WalFiles(disk, directory, 0).recover(owner);
   requireStateMatchesLog(log, appliedIndex);
   const withoutLog = { members: [], confIndex: 0, incarnation: 1n, keptIncarnation: undefined };
   const restored = restoreMember(log, appliedIndex, withoutLog);
   const lastIndex = restored.snapshot.index + restored.entries.length;
-  const commitIndex = Math.min(Math.max(restored.hardState.commit, knownCommitIndex), lastIndex);
-  const unapplied = restored.entries.filter(({ index }) => index > appliedIndex && index <= commitIndex);
+  const unapplied = restored.entries.filter(({ index }) => index > appliedIndex);
   const { committed, members } = readCommitted(unapplied, { ...restored, mark: new Uint8Array(0) });
-  return { committed, members, confIndex: Math.max(restored.confIndex, commitIndex) };
+  return { committed, members, confIndex: Math.max(restored.confIndex, lastIndex) };
 }
 
 /** Removes the segments, and no other file of the directory. Durable when it resolves. */

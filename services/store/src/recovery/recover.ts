@@ -1,5 +1,5 @@
 // Decides, before a member starts, whether it goes on alone: a replica with `--take-over`, or any member with
-// `--force-new-cluster`. The two differ in what they refuse and in how much of the log they keep. `convert-member.ts` does
+// `--force-new-cluster`. The two differ in what they refuse. `convert-member.ts` does
 // the rest for both.
 import { AppError, formatDuration } from "@keelson/base";
 import { createStoreState, type StoreState } from "@keelson/etcd";
@@ -72,7 +72,7 @@ function takesOver({ config, identity, telemetry }: Recovery): boolean {
   return false;
 }
 
-/** A replica keeps only committed entries, so until the takeover is decided it can still return to its store. */
+/** A replica keeps its whole log too. After a crash it no longer knows how much of that was committed. */
 async function entriesToTakeOver(recovery: Recovery, state: StoreState): Promise<readonly CommittedEntry[]> {
   const { clock, disk, config, identity, telemetry } = recovery;
   // A service manager repeats a start that has failed. It must not succeed days later, when the link fails for a moment.
@@ -82,7 +82,7 @@ async function entriesToTakeOver(recovery: Recovery, state: StoreState): Promise
     );
   const progress = await readProgress(disk, config.dataDir);
   if (progress === undefined) throw cannotTakeOver("this replica has never caught up; restore a backup instead");
-  const { committed, ...membership } = await readLog(recovery, state, progress.appliedIndex);
+  const { committed, ...membership } = await readLog(recovery, state);
   telemetry.logger.log("warn", "a takeover keeps the writes that were acknowledged before this time", {
     completeAt: new Date(progress.completeAtMs).toISOString(),
     age: formatDuration(Math.max(0, Math.ceil(clock.wallMs() - progress.completeAtMs))),
@@ -100,6 +100,7 @@ async function entriesToTakeOver(recovery: Recovery, state: StoreState): Promise
   if (urls.length > 0)
     telemetry.logger.log("warn", "members of the old store still run, and may have later writes; stop them", { urls });
   requireClockAhead(recovery, state);
+  await writeFile(recovery, forcingFile, "");
   return committed;
 }
 
@@ -110,7 +111,7 @@ async function entriesToTakeOver(recovery: Recovery, state: StoreState): Promise
  */
 async function entriesToForce(recovery: Recovery, state: StoreState): Promise<readonly CommittedEntry[] | undefined> {
   const { identity, telemetry } = recovery;
-  const { committed, members, confIndex } = await readLog(recovery, state, Infinity);
+  const { committed, members, confIndex } = await readLog(recovery, state);
   if (await hasFile(recovery, forcingFile)) return committed;
   const lastIndex = committed.at(-1)?.index ?? state.appliedIndex;
   if (lastIndex < identity.initialConfIndex)
@@ -142,9 +143,13 @@ function lineageIdAfter(state: StoreState, entries: readonly CommittedEntry[]): 
 function readLog(
   { disk, config, identity }: Recovery,
   { appliedIndex }: StoreState,
-  knownCommitIndex: number,
 ): ReturnType<typeof readStoppedMember> {
-  return readStoppedMember({ disk, directory: config.walDir, owner: identity, appliedIndex, knownCommitIndex });
+  return readStoppedMember({
+    disk,
+    directory: config.walDir,
+    owner: identity,
+    appliedIndex,
+  });
 }
 
 function hasFile({ disk, config }: Recovery, name: string): Promise<boolean> {

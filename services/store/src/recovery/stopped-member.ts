@@ -12,7 +12,6 @@ export async function applyWholeLog(disk: Disk, dataDir: string, state: StoreSta
     directory: `${dataDir}/wal`,
     owner: await readIdentity(disk, `${dataDir}/${identityFile}`),
     appliedIndex: state.appliedIndex,
-    knownCommitIndex: Infinity,
   });
   state.applyBatch(committed);
   await state.flush();

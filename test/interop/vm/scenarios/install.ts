@@ -35,7 +35,7 @@ export const reset: Scenario = {
   summary: "keelson reset and apt purge leave no rule, link, namespace, mount, cgroup, process or file",
   async run({ cluster: { guest } }) {
     assert.ok((await leftoversOf(guest)).length > 20, "a running cluster must count as leftovers");
-    await guest.run("keelson reset --force --delete-data");
+    await guest.run("keelson reset --force --erase-last-copy --delete-data");
     await guest.run("DEBIAN_FRONTEND=noninteractive apt-get purge --yes keelson");
     assert.deepEqual(await leftoversOf(guest), []);
   },

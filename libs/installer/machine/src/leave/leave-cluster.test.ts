@@ -7,7 +7,7 @@ import { type MachineFiles, machineFiles } from "../files.ts";
 import { resetMachine } from "./leave-cluster.ts";
 
 const volume = "local-volumes/pvc-1_shop_data-db-0";
-const confirmLastCopy = (): Promise<void> => Promise.reject(new Error("not confirmed"));
+const beforeLastCopy = (): Promise<void> => Promise.reject(new Error("not confirmed"));
 
 function machineWith(paths: readonly string[], linked?: string): MachineFiles {
   const files = machineFiles(mkdtempSync(join(tmpdir(), "keelson-reset-")));
@@ -31,20 +31,20 @@ test.each([
 ])("a forced reset keeps and names the volumes, and a flag erases them: their folder is %s", async (_, linked) => {
   const files = machineWith([`${volume}/rows`, "local-volumes/.deleted/5_pvc-2/rows", "pki/key"], linked);
   const said: string[] = [];
-  await resetMachine(files, (text) => said.push(text), { isForced: true, confirmLastCopy });
+  await resetMachine(files, (text) => said.push(text), { isForced: true, beforeLastCopy });
   expect(readdirSync(files.kubelet)).toEqual(["local-volumes"]);
   expect(readdirSync(join(files.kubelet, "local-volumes"))).toHaveLength(1);
   expect(readdirSync(join(files.kubelet, volume))).toEqual(["rows"]);
   expect(said).toContain(`kept the volume of claim shop/data-db-0 in ${join(files.kubelet, volume)}`);
 
-  await resetMachine(files, (text) => said.push(text), { deletesData: true, confirmLastCopy });
+  await resetMachine(files, (text) => said.push(text), { deletesData: true, beforeLastCopy });
   expect(readdirSync(files.root, { recursive: true }).join()).not.toContain("pvc-");
   expect(said.at(-1)).toContain("deleted the volume of claim shop/data-db-0");
 });
 
 test("a machine without volumes keeps nothing", async () => {
   const files = machineWith(["local-volumes/.deleted/5_pvc-2/rows", "pki/key"]);
-  await resetMachine(files, () => undefined, { confirmLastCopy });
+  await resetMachine(files, () => undefined, { beforeLastCopy });
   expect(existsSync(files.kubelet)).toBe(false);
 });
 
@@ -52,6 +52,8 @@ test("a forced reset with unreadable settings asks before it erases a store", as
   const files = machineWith([]);
   for (const folder of [dirname(files.settings), files.layout.data("store")]) mkdirSync(folder, { recursive: true });
   writeFileSync(files.settings, "{");
-  await expect(resetMachine(files, () => undefined, { isForced: true, confirmLastCopy })).rejects.toThrow("not confirmed");
+  await expect(resetMachine(files, () => undefined, { isForced: true, beforeLastCopy })).rejects.toThrow(
+    "not confirmed",
+  );
   expect([files.settings, files.layout.data("store")].every((path) => existsSync(path))).toBe(true);
 });

@@ -18,14 +18,14 @@ export type ResetOptions = {
   readonly isForced?: boolean;
   /** Erases the data of volumes too. */
   readonly deletesData?: boolean;
-  /** Is called before any change if the cluster may end with this machine. It throws to stop the reset. */
-  readonly confirmLastCopy: () => Promise<void>;
+  /** Is called before any change if the machine may hold a last copy. It throws to stop the reset. */
+  readonly beforeLastCopy: Parameters<typeof reset>[2];
 };
 
 /** Leaves, and removes everything that `init` or `join` brought. */
 export async function resetMachine(files: MachineFiles, say: Say, options: ResetOptions): Promise<void> {
   const { isForced = false, deletesData = false } = options;
-  let { confirmLastCopy } = options;
+  let { beforeLastCopy } = options;
   try {
     findSettings(files.settings);
   } catch (error) {
@@ -35,9 +35,10 @@ export async function resetMachine(files: MachineFiles, say: Say, options: Reset
         "machine.bad-settings",
         `${messageOf(error)}; --force resets this machine regardless, and erases any copy of the store on it`,
       );
-    if ([files.layout.data("store"), files.pki("ca.key")].some((path) => existsSync(path))) await confirmLastCopy();
-    confirmLastCopy = () => Promise.resolve();
+    if ([files.layout.data("store"), files.pki("ca.key")].some((path) => existsSync(path)))
+      await beforeLastCopy("cluster");
+    beforeLastCopy = () => Promise.resolve();
     rmSync(files.settings);
   }
-  await reset(lifecyclePorts(files, { say, deletesData }), isForced, confirmLastCopy);
+  await reset(lifecyclePorts(files, { say, deletesData }), isForced, beforeLastCopy);
 }

@@ -6,6 +6,7 @@ import {
   findSettings,
   handOverAgent,
   leaveCluster,
+  loadSettings,
   machineFiles,
   type MachineFiles,
   type MachineSettings,
@@ -16,7 +17,7 @@ import {
 } from "@keelson/machine";
 import { defaultBackupDirectory } from "@keelson/machine/backup/internal";
 import { flagsHelp, type FlagSpec, type FlagValues, parseFlags } from "@keelson/process";
-import type { Command } from "../../command.ts";
+import type { Command, CommandContext } from "../../command.ts";
 import { type Confirmation, requireConfirmation } from "../../history/confirm.ts";
 import { createProgress } from "../../progress.ts";
 
@@ -114,13 +115,27 @@ If no other control plane answers, the cluster may end with this machine, and th
     await resetMachine(files, (text) => context.out(`[reset] ${text}\n`), {
       isForced: values.force,
       deletesData: values["delete-data"],
-      confirmLastCopy: async () => {
-        if (!values["erase-last-copy"]) await requireConfirmation(context, lastCopyConfirmation(files, values["delete-data"]));
+      beforeLastCopy: async (of) => {
+        if (values["erase-last-copy"]) return;
+        if (of === "lost-writes") return keepLostWrites(files, context);
+        await requireConfirmation(context, lastCopyConfirmation(files, values["delete-data"]));
       },
     });
     return 0;
   },
 };
+
+/** Asks only if the store cannot be saved, since every recovery ends with such resets. */
+async function keepLostWrites(files: MachineFiles, context: CommandContext): Promise<void> {
+  const { saveSupersededStore } = await import("../../previous-store.ts");
+  try {
+    context.out(`[reset] kept this machine's store from before the restore in ${await saveSupersededStore(files)}\n`);
+  } catch (error) {
+    const { name } = loadSettings(files.settings);
+    const question = `${name} may hold the last copy of writes that the restored cluster lacks, and its store cannot be saved (${messageOf(error)}). Erase it?`;
+    await requireConfirmation(context, { question, name, flag: "--erase-last-copy" });
+  }
+}
 
 function lastCopyConfirmation(files: MachineFiles, deletesData: boolean): Confirmation {
   const { name, cluster } = settingsIfReadable(files) ?? { name: hostname(), cluster: undefined };

@@ -1,6 +1,7 @@
 // `keelson restore` on a machine: from a backup, or from the machine's own data when the other control planes are lost.
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { openLmdbStorage } from "@keelson/adapters/lmdb";
 import { lastWrittenMs } from "@keelson/adapters/node";
 import { backupSourceFlags, type FetchedSource } from "@keelson/backup";
@@ -21,7 +22,7 @@ import {
   restoreMachine,
   withExtraArgs,
 } from "@keelson/machine";
-import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
+import { flagsHelp, type FlagSpec, type FlagValues, parseFlags } from "@keelson/process";
 import { recoveryRevisionBump } from "@keelson/service-store/internal";
 import { layoutOf, usualDataDir } from "@keelson/supervisor";
 import type { CommandContext } from "../../command.ts";
@@ -84,11 +85,7 @@ export async function restoreOnMachine(argv: readonly string[], context: Command
   const files = machineFiles(root);
   const present = findSettings(files.settings);
   const isNew = present === undefined || (present.operation?.kind === "restore" && !present.operation.previous);
-  // These never get the warning. The runtime may be set in the environment for all commands.
-  const always = ["root", "runtime", "extra-args", "ignore-preflight-errors"];
-  for (const flag of Object.keys(newMachineFlags))
-    if (!isNew && given.has(flag) && !always.includes(flag))
-      context.err(`--${flag} has no effect: this machine keeps its settings\n`);
+  if (!isNew) requireOwnSettings(present, values, given);
   const say = (text: string): void => (values.json ? undefined : context.out(`[restore] ${text}\n`));
   const change = (settings: MachineSettings): MachineSettings => withExtraArgs(settings, values);
   const fromBackup = (backup: FetchedSource): Promise<Restored> => {
@@ -132,6 +129,31 @@ export async function restoreOnMachine(argv: readonly string[], context: Command
   for (const warning of restored.warnings) context.err(`warning: ${warning}\n`);
   context.out(values.json ? `${JSON.stringify(restored, null, 2)}\n` : restoreSummary(restored));
   return 0;
+}
+
+/** A machine of a cluster keeps its settings, so a flag may only repeat them. Throws AppError `cli.usage`. */
+function requireOwnSettings(
+  settings: MachineSettings,
+  values: FlagValues<typeof newMachineFlags>,
+  given: ReadonlySet<string>,
+): void {
+  const address = values["apiserver-advertise-address"] ?? settings.address;
+  const wanted = machineOf({ ...values, "apiserver-advertise-address": address }, "control-plane");
+  const fields = {
+    "apiserver-advertise-address": "address",
+    "apiserver-bind-port": "apiPort",
+    "node-ipv6": "ipv6Address",
+    "node-name": "name",
+    "node-labels": "labels",
+    "node-taints": "taints",
+    "cri-socket": "criSocket",
+  } as const;
+  for (const [flag, field] of Object.entries(fields))
+    if (given.has(flag) && !isDeepStrictEqual(wanted[field], settings[field]))
+      throw new AppError(
+        "cli.usage",
+        `--${flag} differs from this machine's setting, which a restore keeps; leave it out`,
+      );
 }
 
 /** The store would refuse a wrong clock too, but only the timeout of its start would show that. */
