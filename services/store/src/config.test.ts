@@ -188,7 +188,7 @@ describe("sources", () => {
   it("reject a mistyped key of the file", () => {
     expect(parseStoreConfig(["--config-file=f"], {}, () => ({ data_dir: "/data" }))).toEqual({
       ok: false,
-      problems: ["unknown setting in the configuration file: data_dir; did you mean data-dir?"],
+      problems: ["unknown setting in the configuration file: data_dir (did you mean data-dir?)"],
     });
   });
 

@@ -11,7 +11,7 @@ type Reading = Findings & { readonly flags: FlagSpec };
 export function reportUnknownKey(name: string, { flags, problems, warnings }: Reading): void {
   const meant = settingLike(name, flags);
   if (meant === undefined) warnings.push(`${name} in the configuration file has no effect: there is no such setting`);
-  else problems.push(`unknown setting in the configuration file: ${name}; did you mean ${meant}?`);
+  else problems.push(`unknown setting in the configuration file: ${name} (did you mean ${meant}?)`);
 }
 
 /** Reports each variable ETCD_… that is no setting. Kubernetes adds such variables for a Service named etcd. */
@@ -21,7 +21,7 @@ export function reportUnknownVariables(env: Readonly<Record<string, string>>, re
   for (const variable of Object.keys(env).filter((name) => name.startsWith("ETCD_") && !known.has(name))) {
     const meant = settingLike(variable.slice("ETCD_".length), flags);
     if (meant === undefined) warnings.push(`${variable} has no effect: there is no such setting`);
-    else problems.push(`unknown variable: ${variable}; did you mean ${variableOf(meant)}?`);
+    else problems.push(`unknown variable: ${variable} (did you mean ${variableOf(meant)}?)`);
   }
 }
 

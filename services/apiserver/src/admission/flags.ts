@@ -63,7 +63,7 @@ export function admissionConfigOf(
   for (const plugin of disabled) {
     const meant = mistypedName(plugin, known);
     if (meant !== undefined && meant !== plugin)
-      problems.push(`--disable-admission-plugins: there is no plugin ${plugin}; did you mean ${meant}?`);
+      problems.push(`--disable-admission-plugins: there is no plugin ${plugin} (did you mean ${meant}?)`);
     else if (!known.includes(plugin))
       warnings.push(`--disable-admission-plugins: ${plugin} has no effect: there is no such plugin`);
     else if (enabled.includes(plugin))

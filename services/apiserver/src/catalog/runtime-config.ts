@@ -21,7 +21,7 @@ export function parseRuntimeConfig(entries: readonly string[], { problems, warni
     const key = given.replace(/^(?:api)?\/(?=v1(?:\/|$))/, "").replace(/^api\/legacy$/, "v1");
     config.set(key, value !== "false");
     const meant = known.has(key) ? undefined : resourceLike(key, known);
-    if (meant !== undefined) problems.push(`--runtime-config: unknown resource ${given}; did you mean ${meant}?`);
+    if (meant !== undefined) problems.push(`--runtime-config: unknown resource ${given} (did you mean ${meant}?)`);
     else if (!known.has(key) && !key.startsWith("api/"))
       warnings.push(`--runtime-config: ${given} has no effect: this server has no such API`);
     else if (value !== "false" && ["api/all", "api/beta", "api/alpha"].includes(key))

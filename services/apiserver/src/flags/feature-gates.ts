@@ -138,7 +138,7 @@ export function parseFeatureGates(entries: readonly string[], { problems, warnin
       if (!isOn) problems.push(`${noEffect}: the feature is always on`);
     } else if (name === "AllBeta" && !isOn) problems.push(`${noEffect}: most beta features are always on`);
     else if (meant === undefined) warnings.push(`${noEffect}: this server has no such gate`);
-    else problems.push(`${noEffect}: this server has no such gate; did you mean ${meant}?`);
+    else problems.push(`${noEffect}: this server has no such gate (did you mean ${meant}?)`);
   }
   return disabled;
 }

@@ -86,7 +86,7 @@ it.each([
   ["AllBeta=false", "error: --feature-gates: AllBeta=false has no effect"],
   [
     "WatchLst=false",
-    "error: --feature-gates: WatchLst=false has no effect: this server has no such gate; did you mean",
+    "error: --feature-gates: WatchLst=false has no effect: this server has no such gate (did you mean",
   ],
   ["SidecarContainers=false", "SidecarContainers=false has no effect"],
   ["ImageVolume", 'error: --feature-gates: "ImageVolume" is not'],

@@ -1,7 +1,8 @@
 // Connects a drill to a real cluster and to the terminal: its plan, its question and its report.
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createNodeHttpClient } from "@keelson/adapters/http";
+import { makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
 import { createNodeClock, productVersion } from "@keelson/adapters/node";
 import { AppError, messageOf } from "@keelson/base";
 import { ApiTransport } from "@keelson/control";
@@ -69,7 +70,7 @@ export async function runDrill(request: DrillRequest, context: CommandContext): 
 
 function writePage(file: string, html: string): void {
   try {
-    mkdirSync(dirname(file), { recursive: true });
+    makeIgnoredDirectory(dirname(file), { mode: 0o777 });
     writeFileSync(file, html);
   } catch (error) {
     throw new AppError("cli.usage", `--report-dir: cannot write ${file}: ${messageOf(error)}`, { cause: error });

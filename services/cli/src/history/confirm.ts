@@ -41,8 +41,3 @@ async function ask(prompt: string): Promise<string> {
     terminal.close();
   }
 }
-
-/** False without a terminal. */
-export async function confirm(context: CommandContext, question: string): Promise<boolean> {
-  return context.interactive && process.stdin.isTTY === true && /^y(?:es)?$/i.test(await ask(`${question} [y/N] `));
-}

@@ -20,7 +20,8 @@ export type ConnectionOptions = {
   readonly recording?: RecordingStatus | undefined;
   /** Whether the server shows an export or a backup. The configuration has a namespace if that is all it holds. */
   readonly isFile?: boolean;
-  readonly onIndexing?: (message: string) => void;
+  /** Gets what the user should know: that the server is indexing, or that an answer lacks withheld versions. */
+  readonly onNotice?: (message: string) => void;
   readonly onClose?: () => Promise<void>;
 };
 
@@ -37,7 +38,7 @@ export class Connection extends HistoryClient {
 
   constructor(
     config: ClientConfig,
-    { command, as, cluster, recording, isFile = false, onIndexing, onClose }: ConnectionOptions,
+    { command, as, cluster, recording, isFile = false, onNotice, onClose }: ConnectionOptions,
   ) {
     const headers = {
       "user-agent": `keelson/${productVersion}`,
@@ -48,7 +49,7 @@ export class Connection extends HistoryClient {
     const options = { http: createNodeHttpClient(), clock: createNodeClock(), headers, timeoutMs };
     const own = new ApiTransport(config, options);
     const recorded = cluster && new RecordedCluster(cluster, options, own);
-    super(recorded ?? own, onIndexing);
+    super(recorded ?? own, onNotice);
     this.#cluster = recorded;
     this.namespace = cluster?.namespace ?? config.namespace ?? "default";
     this.recording = recording;

@@ -192,7 +192,7 @@ async function openConnection(values: ClusterChoice, name: string, streams: Stre
     return new Connection(await followUserKubeconfig({ dataDir, kubeconfig, context }, env), {
       command: `keelson ${name}`,
       as,
-      onIndexing: (message) => command.err(`${printable(message)}\n`),
+      onNotice: (message) => command.err(`${printable(message)}\n`),
     });
   }
   if ([dataDir, kubeconfig, context, as].some((value) => value !== undefined)) {

@@ -26,7 +26,7 @@ export async function reachRecording(choice: RecordingChoice, { env, err }: Comm
   const connection = new Connection(opened.load(), {
     command: "keelson",
     as: undefined,
-    onIndexing: (message) => err(`${printable(message)}\n`),
+    onNotice: (message) => err(`${printable(message)}\n`),
   });
   const { recording: status } = await connection.get<Retention>("retention").finally(() => connection.close());
   if (status === undefined) throw new AppError("cli.usage", `${location} is a cluster, and no recording`);
@@ -70,13 +70,13 @@ export async function connectToLiveRecording(
   const reached = cleanup.use(await reachRecording(choice, context));
   const cluster = usesCluster ? (await reached.findCluster())() : undefined;
   const kept = cleanup.move();
-  const onIndexing = (message: string): void => context.err(`${printable(message)}\n`);
+  const onNotice = (message: string): void => context.err(`${printable(message)}\n`);
   return new Connection(reached.load(), {
     command,
     as: undefined,
     cluster,
     recording: reached.status,
-    onIndexing,
+    onNotice,
     onClose: () => kept.disposeAsync(),
   });
 }
