@@ -50,6 +50,12 @@ test("the verdict comes first, then its cause, the harm, and how to accept that"
   );
 });
 
+test("the cluster is named below the verdict", () => {
+  const cluster = { context: "@production", server: "https://10.0.0.1:6443" };
+  const lines = markdownOf(reportOf(["conf"], "is rejected"), { cluster }).split("\n");
+  expect(lines[2]).toBe("Cluster: `@production (https://10.0.0.1:6443)`");
+});
+
 test("a large report fits into a comment, and counts what it leaves out", () => {
   const names = Array.from({ length: 3_000 }, (_, at) => `object-${at}`);
   const markdown = markdownOf(reportOf(names, "ü😀`".repeat(5_000)));

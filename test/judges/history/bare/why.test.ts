@@ -70,6 +70,12 @@ describe("keelson why without a history", () => {
     );
   });
 
+  test("the answer names its cluster, in the last line or in a field", async () => {
+    const { out, err } = await cluster.why("-n", "bank");
+    expect([out.split("\n").at(-2), err]).toEqual([expect.stringMatching(`^Cluster: \\S+ \\(${cluster.url}\\)$`), ""]);
+    expect(JSON.parse((await cluster.why("--json")).out)).toMatchObject({ cluster: { server: cluster.url } });
+  });
+
   test("--exit-code tells healthy, broken and not known apart", async () => {
     const codeOf = async (...args: string[]) => (await cluster.why("--exit-code", ...args)).code;
     expect([await codeOf("-n", "bank"), await codeOf("-n", "shop"), await codeOf("svc", "web")]).toEqual([0, 2, 2]);
