@@ -205,7 +205,7 @@ for (const [server, command] of Object.entries({ Keelson: [process.execPath, sto
     });
 
     test("nothing is decoded or encoded with a loss", async () => {
-      const notUtf8 = { code: "store.not-utf8", message: expect.stringContaining('{ encoding: "bytes" }') };
+      const notUtf8 = { code: "store.not-text", message: expect.stringContaining('{ encoding: "bytes" }') };
       const bytes = Uint8Array.of(0xc3, 0x28);
       const changes = store.watch("binary/");
       await store.put("binary/value", bytes);

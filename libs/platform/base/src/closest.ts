@@ -10,7 +10,7 @@ export function closest(name: string, candidates: Iterable<string>): string | un
   return closestWithin(name, candidates, Math.min(3, Math.ceil(name.length / 3)));
 }
 
-/** Like `closest`, but strict enough to reject `name` for it: different names are rarely this near by chance. */
+/** Like `closest`, but strict enough to reject `name` for it: two real names are rarely this similar. */
 export function mistypedName(name: string, candidates: Iterable<string>): string | undefined {
   return closestWithin(name, candidates, name.length < longNameLengthMin ? 1 : 2);
 }

@@ -10,7 +10,7 @@ export type Encoding = "utf8" | "bytes";
 export type Decoded<E extends Encoding> = E extends "bytes" ? Uint8Array : string;
 
 export type ReadOptions<E extends Encoding = "utf8"> = CallOptions & {
-  /** `bytes` returns keys and values exactly. The default, `utf8`, returns strings, and throws `store.not-utf8` for other bytes. */
+  /** `bytes` returns keys and values exactly. The default, `utf8`, returns strings, and throws `store.not-text` for other bytes. */
   readonly encoding?: E;
 };
 
@@ -58,5 +58,5 @@ function storedText(stored: mvccpb.KeyValue, part: "key" | "value"): string {
   const decoded = strictText(stored[part]);
   if (decoded !== undefined) return decoded;
   const what = `${part === "key" ? "the key" : "the value of"} ${JSON.stringify(text(stored.key))}`;
-  throw new AppError("store.not-utf8", `${what} is not UTF-8: read it with { encoding: "bytes" }`);
+  throw new AppError("store.not-text", `${what} is not UTF-8: read it with { encoding: "bytes" }`);
 }

@@ -45,7 +45,7 @@ export type Transaction = {
 export type TransactionOptions<E extends Encoding = "utf8"> = ReadOptions<E> & WriteOptions;
 
 export type OperationResult<T extends Data = string> = {
-  /** What a `get` or `list` found. If that is not UTF-8 and the transaction has written, reading this throws `store.not-utf8`. */
+  /** What a `get` or `list` found. If that is not UTF-8 and the transaction has written, reading this throws `store.not-text`. */
   readonly entries: readonly Entry<T>[];
   /** The number of keys that a `delete` or `deletePrefix` removed. */
   readonly deleted: number;
