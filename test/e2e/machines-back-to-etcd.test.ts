@@ -43,7 +43,7 @@ test.skipIf(missing.length > 0)("kube-apiserver reads the Secrets of a backup", 
     `--advertise-client-urls=${clientUrl}`,
   ];
   const etcd = spawn("etcd", [...member, ...urls], { stdio: "ignore" });
-  onTestFinished(async () => void (await endProcess(etcd, "SIGKILL", 1_000)));
+  onTestFinished(() => endProcess(etcd, "SIGKILL", 1_000));
   const flags = {
     "etcd-servers": clientUrl,
     "encryption-provider-config": at("keys.json"),

@@ -31,7 +31,7 @@ const values = {
 
 /** Asks for a login, refuses it, and prints it. */
 const registryProgram = `require("node:http").createServer(({ headers }, response) => {
-  if (headers.authorization) console.log(atob(headers.authorization.slice(6)));
+  if (headers.authorization) process.stdout.write(atob(headers.authorization.slice(6)));
   response.writeHead(401, { "www-authenticate": 'Basic realm="test"' }).end();
 }).listen(5000, "127.0.0.1");`;
 

@@ -58,7 +58,7 @@ class Cluster {
     if (kind === "add-key") own.keyring = withNewKey(own.keyring);
     if (kind === "activate") own.keyring = withNewestKeyActive(own.keyring);
     if (kind !== "rewrite") return;
-    for (const { published } of this.machines) expect(published.active).toBe(own.keyring.active);
+    for (const { published } of this.machines) assert.equal(published.active, own.keyring.active);
     this.progress = { ...this.progress, rewrittenWith: own.keyring.active };
     this.rewrites++;
   }

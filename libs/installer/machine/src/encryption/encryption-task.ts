@@ -1,7 +1,7 @@
 // The agent's task on a control plane or a standby: it keeps the machine's keyring and recovery key up with the cluster's.
 // The control plane with the oldest entry in the store also takes the steps that encrypt an upgraded cluster, or rotate
 // its key. That choice needs no lock, and a machine that joins does not change it.
-import { AppError } from "@keelson/base";
+import { AppError, nextBackoffMs } from "@keelson/base";
 import {
   advanceEncryption,
   keyringFileName,
@@ -99,8 +99,8 @@ class KeyFollower {
     const isSettled = unfinished === undefined && (outcome ?? "done") === "done" && settings.operation === undefined;
     this.#settled = isSettled ? state : undefined;
     // The others usually follow within moments. A machine that is off, or has yet to be upgraded, can take days.
-    const pauseMs =
-      state === this.#waiting.state ? Math.min(2 * this.#waiting.pauseMs, waitingPauseMsMax) : waitingPauseMsMin;
+    const previousMs = state === this.#waiting.state ? this.#waiting.pauseMs : 0;
+    const pauseMs = nextBackoffMs(previousMs, waitingPauseMsMin, waitingPauseMsMax);
     this.#waiting = { state, pauseMs };
     return { againMs: outcome === "failed" ? rewriteRetryMs : pauseMs, warnings: [unfinished ?? []].flat() };
   }
