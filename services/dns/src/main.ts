@@ -1,11 +1,11 @@
 // Entry point of keelson-dns.
 import { createNodeHttpClient } from "@keelson/adapters/http";
-import { interfaceAddresses } from "@keelson/adapters/internal";
 import {
   createNodeConnections,
   createNodeDatagrams,
   createNodeNetProbe,
   createNodeSecrets,
+  interfaceAddresses,
   runMain,
 } from "@keelson/adapters/node";
 import { productVersion } from "@keelson/base";

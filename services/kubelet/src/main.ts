@@ -11,6 +11,7 @@ import {
   createNodePrograms,
   createNodeSecrets,
   readTextFile,
+  interfaceAddresses,
   runMain,
   sha256Hex,
 } from "@keelson/adapters/node";
@@ -22,7 +23,6 @@ import { prepareHost } from "./host/prepare-host.ts";
 import { kubeletHelp, parseKubeletConfig } from "./config.ts";
 import type { Machine } from "@keelson/pods";
 import { createKubeletService, nodeNameOf } from "./service.ts";
-import { interfaceAddresses } from "@keelson/adapters/internal";
 
 await runMain({
   name: "keelson-kubelet",

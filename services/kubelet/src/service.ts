@@ -15,9 +15,8 @@ import {
 import type { Service } from "@keelson/process";
 import type { Allocatable, Machine, NodeDescription, RuntimeHealth } from "@keelson/pods";
 import { KubeletAccess } from "./api/access.ts";
-import { createReadOnlyHandler, healthHandler, serveKubeletApi } from "./api/api-server.ts";
 import { requireFreePort } from "./api/free-port.ts";
-import { servePlainPort } from "./api/plain-ports.ts";
+import { openPorts } from "./api/kubelet-ports.ts";
 import { ComponentPods } from "./components/component-pods.ts";
 import type { KubeletConfig } from "./config.ts";
 import { CredentialProviders } from "./credential-providers/credential-providers.ts";
@@ -38,7 +37,6 @@ import { NodeReporter } from "./node/node-reporter.ts";
 import { Semaphore } from "./pods/semaphore.ts";
 import { PodManager } from "./pods/pod-manager.ts";
 import { otherAddressesOf } from "./node/other-addresses.ts";
-import { withProtocol } from "./serving-tls.ts";
 import { shutdownLimitMs, stopPodsIfHostStops } from "./shutdown/node-shutdown.ts";
 import { followStaticPods } from "./static/static-pods.ts";
 import { readTerminationMessage } from "./volumes/termination-message.ts";
@@ -368,7 +366,6 @@ class Kubelet implements KubeletService {
   async #serveApi(nodeMetrics: NodeMetrics): Promise<void> {
     const { clock, disk, httpServer, scope, serving, telemetry } = this.#world;
     const { api } = this.#config;
-    const host = this.#apiHost();
     const options = {
       clock,
       disk,
@@ -399,24 +396,15 @@ class Kubelet implements KubeletService {
       runtime: this.#runtime,
       http: this.#world.httpClient,
     };
-    if (serving !== undefined && api.isEnabled)
-      this.#api = await serveKubeletApi(options, {
-        httpServer,
-        address: joinHostPort(host, this.#config.port),
-        tls: withProtocol(serving, api.protocol),
-      });
-    const { healthAddress, readOnlyPort } = this.#config;
-    const plain = { httpServer, logger: telemetry.logger };
-    if (healthAddress !== undefined && this.#parts?.sharesMachine === false)
-      scope.run("health port", (own) => servePlainPort(plain, { address: healthAddress, handler: healthHandler }, own));
-    if (readOnlyPort !== 0)
-      scope.run("read-only port", (own) =>
-        servePlainPort(
-          plain,
-          { address: joinHostPort(host, readOnlyPort), handler: createReadOnlyHandler(options) },
-          own,
-        ),
-      );
+    // Simulated nodes would all ask for the same health port.
+    const healthAddress = this.#parts?.sharesMachine === false ? this.#config.healthAddress : undefined;
+    this.#api = await openPorts(options, {
+      ...this.#config,
+      httpServer,
+      serving,
+      host: this.#apiHost(),
+      healthAddress,
+    });
   }
 
   async #describe(): Promise<NodeDescription> {

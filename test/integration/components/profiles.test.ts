@@ -76,7 +76,9 @@ function parse({ args }: ProcessSpec): { readonly ok: boolean } | undefined {
   const main = args.findIndex((arg) => /\/services\/[^/]+\/src\/main\.[jt]s$/.test(arg));
   if (main < 0) return undefined;
   // Every service's `runMain` takes these two before its parser runs.
-  const own = args.slice(main + 1).filter((arg) => !/^--(instance-name|health-address)=/.test(arg));
+  const own = args
+    .slice(main + 1)
+    .filter((arg) => !/^--(instance-name|health-address|health-password-file)=/.test(arg));
   return parsers[args[main]?.split("/").at(-3) ?? ""]?.(own, {}) ?? { ok: false };
 }
 

@@ -127,7 +127,13 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   },
   "libs/installer/components": {
     layer: 4,
-    sameLayer: ["@keelson/supervisor", "@keelson/pki", "@keelson/adapters/memory", "@keelson/adapters/whole-file"],
+    sameLayer: [
+      "@keelson/supervisor",
+      "@keelson/pki",
+      "@keelson/adapters/bcrypt-hash",
+      "@keelson/adapters/memory",
+      "@keelson/adapters/whole-file",
+    ],
     libraries: [/^node:/],
   },
   // For programs of others: the store's client with the adapters it needs.

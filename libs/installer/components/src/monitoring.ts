@@ -1,7 +1,7 @@
 // Adds monitoring to a host's processes: its API servers publish the other components' metrics, and where VictoriaMetrics or
 // Prometheus is installed, it scrapes this host's processes and every kubelet, and the API servers query it for charts.
 // The database, and the metrics that name objects, need a password.
-import { bcryptHashOfRandom } from "@keelson/adapters/internal";
+import { bcryptHashOfRandom } from "@keelson/adapters/bcrypt-hash";
 import { monitoringUser } from "@keelson/process/internal";
 import { findProgram, type Layout, type ProcessKind, type ProcessSpec } from "@keelson/supervisor";
 import type { TlsFiles } from "./instance.ts";

@@ -5,5 +5,3 @@ export { commandLineOf } from "./node/command-line.ts";
 export { ConnectionBudget } from "./node/connection-budget.ts";
 export { exitAtOnce } from "./node/exit-at-once.ts";
 export { createNodeTcpChallenges } from "./node/tcp-challenges.ts";
-export { interfaceAddresses } from "./node/interface-addresses.ts";
-export { bcryptHashOfRandom } from "./node/bcrypt-hash.ts";

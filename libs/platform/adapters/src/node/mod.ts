@@ -10,6 +10,7 @@ export { requireFreeSpace } from "./free-space.ts";
 export { createNodeDisk } from "./disk.ts";
 export { createNodeFileTree } from "./file-tree.ts";
 export { createNodeEntropy } from "./entropy.ts";
+export { interfaceAddresses } from "./interface-addresses.ts";
 export { LifelineFollowers, serveHealth, splitAddress } from "./health-server.ts";
 export { createNodeIcmpEcho } from "./icmp-echo.ts";
 export { createNodeLifelines } from "./lifelines.ts";
