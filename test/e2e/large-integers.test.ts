@@ -59,6 +59,7 @@ test("pods have the integers of their templates", async () => {
 
   // A change that no double can tell from the old value is a new revision.
   const patch = `{"spec":{"template":{"spec":{"terminationGracePeriodSeconds":${exact}}}}}`;
+  const before = await kubectl("get", "deployment/deployment", "-o=jsonpath={.metadata.resourceVersion}");
   await kubectl("patch", "deployment/deployment", "--patch", patch);
   const integersOf = async (kind: string): Promise<readonly string[]> => {
     const pods = await kubectl("get", "--raw", `/api/v1/namespaces/default/pods?labelSelector=app=${kind}`);
@@ -70,7 +71,13 @@ test("pods have the integers of their templates", async () => {
     .poll(async () => String(await integersOf("Deployment")), { timeout: 30_000 })
     .toContain(String([exact, exact, above, largest]));
 
-  const undone = await keelson("undo", "deployment/deployment", "--yes", `--data-dir=${cluster.dataDir}`);
+  const undone = await keelson(
+    "undo",
+    "deployment/deployment",
+    `--to=${before}`,
+    "--yes",
+    `--data-dir=${cluster.dataDir}`,
+  );
   expect(undone.code, undone.out + undone.err).toBe(0);
   const deployment = await kubectl("get", "--raw", "/apis/apps/v1/namespaces/default/deployments/deployment");
   expect(deployment).toContain(`"terminationGracePeriodSeconds":${above}`);

@@ -4,6 +4,7 @@ import { pathNotFound, serviceUnavailable } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { HttpHandler, HttpRequest, Scope, TlsMaterial } from "@keelson/ports";
 import { fetchBytes, fetchResponse } from "../egress/fetch-bytes.ts";
+import { monitoringHeaders } from "../egress/monitoring-headers.ts";
 import { type FilterParts, filters } from "../filters/filters.ts";
 import type { HandlerParts } from "../filters/handler.ts";
 import { openContext } from "../filters/open-context.ts";
@@ -11,7 +12,7 @@ import { type Answer, answerFailure } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { respond } from "../request/respond.ts";
 import type { ApiserverWorld } from "../world.ts";
-import { type ComponentMetrics, type MonitoringConfig, monitoringHeaders } from "./flags.ts";
+import type { ComponentMetrics, MonitoringConfig } from "./flags.ts";
 
 export type RelayParts = FilterParts &
   Pick<HandlerParts, "auditor"> & {

@@ -1,8 +1,5 @@
 // The flags for monitoring: the components whose metrics this server publishes, and the metrics database.
-import type { HttpHeaders } from "@keelson/ports";
 import type { FlagSpec, FlagValues } from "@keelson/process";
-import { monitoringAuthorization } from "@keelson/process/internal";
-import type { ApiserverWorld } from "../world.ts";
 
 export const monitoringFlags = {
   "component-metrics": {
@@ -51,13 +48,4 @@ export function monitoringConfigOf(values: FlagValues<typeof monitoringFlags>, p
   if (databaseUrl !== undefined && !/^https?:\/\/[^/@?]+(\/[^?]*)?$/.test(databaseUrl))
     problems.push("--metrics-database-url must be an http or https URL without credentials or a query");
   return { components, databaseUrl, passwordFile: values["monitoring-password-file"] };
-}
-
-/** The headers of a request to the database or a component. Throws AppError if the password cannot be read. */
-export function monitoringHeaders(
-  { files }: Pick<ApiserverWorld, "files">,
-  { passwordFile }: Pick<MonitoringConfig, "passwordFile">,
-): HttpHeaders {
-  if (passwordFile === undefined || files === undefined) return {};
-  return { authorization: monitoringAuthorization(files.readFile(passwordFile)) };
 }

@@ -8,7 +8,7 @@ import { currentNamespace, holdsInAllNamespaces } from "../auth/namespace-scope.
 import { cachedNodes } from "../cache/cached-nodes.ts";
 import { metricsGroup } from "../catalog/metrics-kinds.ts";
 import { kubeletOf } from "../egress/kubelet.ts";
-import { type MonitoringConfig, monitoringHeaders } from "../monitoring/flags.ts";
+import { type MonitoringAccess, monitoringHeaders } from "../egress/monitoring-headers.ts";
 import { indexIfAny, readableSinceMs } from "../past/deleted-objects.ts";
 import { type PastParts, PastPermissions, readVerbs } from "../past/past-permissions.ts";
 import { attributesOf, type RequestContext } from "../request/request-context.ts";
@@ -19,7 +19,7 @@ import { parseUsageQuery, usageParameters, type UsageQuery } from "./usage-query
 
 export type UsageParts = KubeletsParts &
   PastParts & {
-    readonly config: { readonly monitoring: MonitoringConfig };
+    readonly config: { readonly monitoring: MonitoringAccess & { readonly databaseUrl: string | undefined } };
     readonly world: Pick<ApiserverWorld, "files">;
     readonly kinds: () => KindTable;
   };
