@@ -2,7 +2,7 @@
 "use strict";
 
 const { spawnSync } = require("node:child_process");
-const { existsSync } = require("node:fs");
+const { existsSync, mkdirSync, readdirSync } = require("node:fs");
 const {
   ensureNodePrograms,
   ensureTools,
@@ -81,6 +81,7 @@ function ensureTestPrograms(isComplete) {
   ensureFromCondaForge("grpcurl");
   ensurePythonGrpc();
   ensureNewestNode();
+  ensureMetricsDatabase();
 }
 
 /** Go builds the client of the ledger. */
@@ -121,6 +122,19 @@ function ensureNewestNode() {
   const flags = ["--no-save", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error", `--prefix=${prefix}`];
   if (spawnSync("npm", ["install", ...flags, `${name}@${newestNodeVersion}`], { stdio: ["ignore", 2, 2] }).status !== 0)
     say(`Node.js ${newestNodeVersion} could not be installed; its test will be skipped`);
+}
+
+/** Unpacked away from the PATH, or every test's cluster would start it. test/e2e/open-ports.test.ts uses it. */
+function ensureMetricsDatabase() {
+  const cwd = `${root}/.cache/metrics-database`;
+  if (existsSync(`${cwd}/usr/bin/victoria-metrics`)) return;
+  mkdirSync(cwd, { recursive: true });
+  const run = (command, ...words) => spawnSync(command, words, { cwd, stdio: "ignore" }).status === 0;
+  const download = () => run("apt-get", "download", "victoria-metrics");
+  const isDownloaded = download() || (run("apt-get", "update") && download());
+  const file = isDownloaded ? readdirSync(cwd).find((name) => name.endsWith(".deb")) : undefined;
+  if (file === undefined || !run("dpkg-deb", "--extract", file, "."))
+    say("VictoriaMetrics could not be unpacked; its test will be skipped");
 }
 
 /** Neither Debian 12 nor conda-forge packages it. */

@@ -1,9 +1,9 @@
 // Proves that a local user without a credential learns no object's name from any port of a default cluster, and cannot use
 // its metrics database. The ports come from the kernel, so a new one is covered unasked.
-import { readFileSync, statSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { findMetricsDatabase } from "@keelson/components";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { eventually, type LocalCluster, runCommand, smallControlPlane, startLocalCluster } from "./local-cluster.ts";
 
 const marker = "zq7xk2";
@@ -88,9 +88,13 @@ test.skipIf(process.platform !== "linux")("no port names an object without the p
 });
 
 describe("with VictoriaMetrics or Prometheus", () => {
-  const binary = findMetricsDatabase()?.binary;
+  // deploy/bootstrap/test-programs.cjs puts one here.
+  const unpacked = join(import.meta.dirname, "../../.cache/metrics-database/usr/bin");
+  const isMissing = findMetricsDatabase() === undefined && !existsSync(unpacked);
 
-  test.skipIf(binary === undefined)("the database needs the password, which the API server has", async () => {
+  test.skipIf(isMissing)("the database needs the password, which the API server has", async () => {
+    vi.stubEnv("PATH", `${process.env["PATH"]}:${unpacked}`);
+    onTestFinished(() => void vi.unstubAllEnvs());
     const cluster = await start();
     const { init } = credentialOf(cluster);
     const { address } = await cluster.process("metrics-database");
