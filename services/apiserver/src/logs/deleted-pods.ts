@@ -2,9 +2,10 @@
 import { builtinRef, keyOfRef } from "@keelson/history";
 import type { ChunkHeader } from "@keelson/logs";
 import type { UserInfo } from "@keelson/rest";
+import { currentNamespace } from "../auth/namespace-scope.ts";
 import { Deletions } from "../past/deleted-objects.ts";
 import { PastPermissions, readVerbs } from "../past/past-permissions.ts";
-import type { LogsParts, WantedPods } from "./parts.ts";
+import { type LogsParts, type WantedPods, within } from "./parts.ts";
 
 /** Decides for one query, whose caller has the permissions that `logRightOf` asks for. */
 export class DeletedPods {
@@ -24,18 +25,23 @@ export class DeletedPods {
   }
 
   /** Throws AppError `history.indexing` while the history's index is being built. */
-  async allows(header: ChunkHeader): Promise<boolean> {
-    const decision = this.#decisions.get(header.uid) ?? this.#decide(header);
+  async allows(header: ChunkHeader, lastTime: string): Promise<boolean> {
+    const decision = this.#decisions.get(header.uid) ?? this.#decide(header, lastTime);
     this.#decisions.set(header.uid, decision);
     const isAllowed = await decision;
     this.hasWithheld ||= !isAllowed;
     return isAllowed;
   }
 
-  async #decide({ namespace, pod, uid }: ChunkHeader): Promise<boolean> {
+  async #decide(header: ChunkHeader, lastTime: string): Promise<boolean> {
+    const { namespace, pod, uid } = header;
     const ref = builtinRef("pods", namespace, pod);
     if (this.#parts.objects.cached(keyOfRef(ref))?.object.metadata.uid === uid) return true;
-    if (!(await this.#permissions.wholePastIn(namespace)).isEmpty) return true;
+    // The whole past includes pods whose deletion has left the history.
+    const whole = await this.#permissions.wholePastIn(namespace);
+    const current = currentNamespace(this.#parts.objects, namespace);
+    if (whole.since === 0 || (!whole.isEmpty && current !== undefined && within(current)(header, lastTime)))
+      return true;
     const deletions = this.#deletions.get(pod) ?? new Deletions(this.#parts, ref);
     this.#deletions.set(pod, deletions);
     const last = await deletions.lastRevisionOf(uid);

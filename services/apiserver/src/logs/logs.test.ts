@@ -157,6 +157,11 @@ test("chunks of earlier releases, which do not name their namespace's UID, go by
   }
   expect(textsOf(await read("", { commonName: "ada", organizations: [] }))).toEqual(["new", "end"]);
   expect(textsOf(await read(""))).toEqual(["old", "new", "end"]);
+  // The whole past of this namespace does not reach further with a permission in all of them.
+  const subjects = [{ kind: "User", name: "ada" }];
+  const body = { metadata: { name: "view" }, roleRef: { kind: "ClusterRole", name: "view" }, subjects };
+  await send({ method: "POST", path: "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", body });
+  expect(textsOf(await read("", { commonName: "ada", organizations: [] }))).toEqual(["warning", "new", "end"]);
 });
 
 test("a deleted pod's log is only for those who could read it when the pod last existed", async () => {

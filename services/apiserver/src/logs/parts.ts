@@ -1,7 +1,7 @@
 // What the handlers of cluster logs share.
 import { type ChunkHeader, logTimeOf } from "@keelson/logs";
 import type { Attributes } from "@keelson/rest";
-import { currentNamespace, holdsInAllNamespaces } from "../auth/namespace-scope.ts";
+import { type CurrentNamespace, currentNamespace, holdsInAllNamespaces } from "../auth/namespace-scope.ts";
 import { anyName, type PastParts } from "../past/past-permissions.ts";
 import { attributesOf, type RequestContext } from "../request/request-context.ts";
 import type { ApiserverWorld } from "../world.ts";
@@ -45,9 +45,12 @@ export async function logRightOf(
   // The namespace may have been replaced while a webhook decided.
   if (namespace === undefined || namespace.uid !== currentNamespace(objects, info.namespace)?.uid)
     return { covers: () => false };
+  return { covers: within(namespace) };
+}
+
+/** The chunks of one namespace, and not of an earlier one of its name. */
+export function within(namespace: CurrentNamespace): LogRight {
   const created = logTimeOf(namespace.createdMs);
-  return {
-    covers: ({ namespaceUid }, lastTime) =>
-      namespaceUid === undefined ? lastTime >= created : namespaceUid === namespace.uid,
-  };
+  return ({ namespaceUid }, lastTime) =>
+    namespaceUid === undefined ? lastTime >= created : namespaceUid === namespace.uid;
 }

@@ -111,7 +111,7 @@ async function selectionOf(parts: LogsParts, context: RequestContext, deleted: D
     accepts: async (header, lastTime) => {
       throwIfCancelled(context);
       // The labels come last, or the warning would tell whether a withheld pod had them.
-      const isReadable = (await authorize())(header, lastTime) && (await deleted.allows(header));
+      const isReadable = (await authorize())(header, lastTime) && (await deleted.allows(header, lastTime));
       return isReadable && selectorMatches(labels.selector, header.labels);
     },
   };

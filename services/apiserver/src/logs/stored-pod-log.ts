@@ -86,7 +86,7 @@ async function open(
   const deleted = new DeletedPods(parts, context.user, wanted);
   const accepts = async (header: ChunkHeader, lastTime: string): Promise<boolean> => {
     throwIfCancelled(context);
-    return right.covers(header, lastTime) && deleted.allows(header);
+    return right.covers(header, lastTime) && deleted.allows(header, lastTime);
   };
   try {
     return await LogQuery.open(parts.world.logStores?.() ?? [], { ...run, workload: "", accepts }, filter);

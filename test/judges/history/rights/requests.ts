@@ -158,9 +158,11 @@ export const historyRequests: Readonly<Record<string, RequestGenerator>> = {
   "list scrapetargets": () => history("scrapetargets"),
   "list retention": () => history("retention"),
   "list tags": () => history("tags"),
-  "create tags": (some) => history("tags", { name: some.prng.pick(["a", "b"]), at: some.revision() }, "POST"),
+  "create tags": (some) =>
+    history("tags", { name: some.prng.pick(["a", "b"]), at: some.revision(), keepSecrets: some.maybe(true) }, "POST"),
   "delete tags": (some) => history(`tags/${some.prng.pick(["a", "b"])}`, {}, "DELETE"),
-  "create erasures": (some) => history("erasures", some.object(some.maybe("secrets", 0.7)), "POST"),
+  "create erasures": (some) =>
+    history("erasures", { ...some.object(some.maybe("secrets", 0.7)), dryRun: some.maybe(true) }, "POST"),
 };
 
 export const logRequests: Readonly<Record<string, RequestGenerator>> = {
