@@ -32,7 +32,12 @@ export const commonDimensions: readonly string[] = [
   ],
   ...["objects deleted", "objects created again", "rules on a name", "rules on a subresource"],
   ...["changes that were due and delivered", "log lines that were due and delivered"],
-  ...["changes that were withheld", "exact lists that were due", "exact lists that were withheld"],
+  ...[
+    "changes that were withheld",
+    "changes that were due by name",
+    "exact lists that were due",
+    "exact lists that were withheld",
+  ],
   ...["clients that must list again", "secrets followed across a change", "logs of deleted pods that were due"],
   ...["ServiceAccounts replaced", "aggregated roles", "roles changed", "subjects changed"],
 ];

@@ -123,6 +123,12 @@ export class Grants {
     const rules = {
       "one resource": own,
       "a name": { ...own, resourceNames: [target.name] },
+      // These change most often.
+      "the names of pods and Secrets": {
+        apiGroups: [""],
+        resources: ["pods", "secrets"],
+        resourceNames: [pod.name, ...this.#activity.namesOf("secrets", pod.namespace)],
+      },
       "the empty name": { ...prng.pick([own, log]), resourceNames: [""] },
       "a subresource": { ...own, resources: [`${target.resource.resource}/status`] },
       "another group": { ...own, apiGroups: ["other.example.com"] },

@@ -9,11 +9,12 @@ import {
   type TestRequest,
 } from "../../../../services/apiserver/src/testing/test-server.ts";
 import { Dashboard, dashboardParameters, type OperationName } from "./dashboard.ts";
-import type { GroundTruth } from "./ground-truth.ts";
+import type { GroundTruth, TrueChange } from "./ground-truth.ts";
 import { isOfType, markersIn } from "./markers.ts";
 import { filterAsync, Oracle } from "./oracle.ts";
 import { faultOfPastRead } from "./ordinary-past.ts";
 import type { Choices, PastRequest } from "./requests.ts";
+import { idOf } from "./resources.ts";
 import { isSubset, union, without } from "./sets.ts";
 import { observed, onlyRevisions } from "./sources.ts";
 import type { Caller, Trace, World } from "./world.ts";
@@ -201,8 +202,18 @@ export class Inspector {
     if (extra !== undefined) throw this.#violation("changes reveals a change", "changes", JSON.stringify(extra));
     this.#world.count("changes that were withheld", listed.length - due.length);
     const missing = due.find(({ revision }) => !got.has(revision));
-    if (missing !== undefined) throw this.#violation("changes withholds a change", "changes", JSON.stringify(missing));
+    // An erased version of a pod does not say whose it was.
+    const mayLack = this.#oracle.node !== undefined && this.#world.hasErased;
+    if (missing !== undefined && !mayLack)
+      throw this.#violation("changes withholds a change", "changes", JSON.stringify(missing));
     this.#world.count("changes that were due and delivered", due.length);
+    await this.#checkNamed(this.#truth.changes.filter((one) => one.revision > from && !listed.includes(one)));
+    const withheld = listed.findLast((change) => !due.includes(change));
+    if (withheld !== undefined) {
+      const { ref, revision } = withheld;
+      const path = `/apis/history.keelson.io/v1/states?object=${idOf(ref)}&until=${revision - 1}`;
+      await this.checkQuery("list states", { path });
+    }
     // When a pod was deleted is not known once that has left the history.
     const isKept = (trace: Trace): boolean =>
       this.#truth.deletionOf(trace) > this.#world.compacted || this.#oracle.earlier.hasWholePastOf(trace);
@@ -216,6 +227,22 @@ export class Inspector {
       this.#world.count("log lines that were due and delivered");
     }
     return got;
+  }
+
+  /** Of these changes, those of an object that the caller may only get are due when they name it. */
+  async #checkNamed(changes: readonly TrueChange[]): Promise<void> {
+    const { earlier } = this.#oracle;
+    for (const change of changes.filter((one) => this.#oracle.couldSee(one))) {
+      const { ref, revision } = change;
+      const mayGet = earlier.allowed(this.#truth.revision, { ...ref, verb: "get" });
+      if (!mayGet || this.#oracle.node !== undefined || this.#truth.isOfEarlierNamespace(ref.namespace, revision))
+        continue;
+      const path = `/apis/history.keelson.io/v1/changes?all=true&object=${idOf(ref)}/${ref.name}&namespace=${ref.namespace}`;
+      const { items } = (await this.#send({ path })).json() as { items: { revision: number }[] };
+      if (!items.some((one) => one.revision === revision))
+        throw this.#violation("changes withholds a change of a named object", path, String(revision));
+      this.#world.count("changes that were due by name");
+    }
   }
 
   /** What logs and usage may show. A log names its pod and its node. */

@@ -32,7 +32,7 @@ export function faultOfPastRead(judged: Judged, read: PastRead, answer: string):
   const leaked = [...markersIn(answer)].find((marker) => !allowed.has(marker) && !isOfType(marker, "name"));
   if (leaked !== undefined) return `reveals ${leaked}`;
   const isGone = answer.includes(isExact ? '"code":403' : '"code":410');
-  const isErased = world.hasErased && /erased|provided list is too old\./.test(answer);
+  const isErased = world.hasErased && /erased|provided (?:list|continue parameter) is too old/.test(answer);
   const isKept = revision >= (isExact ? world.compacted : Math.max(world.compacted, world.archived));
   if (!isKept || isErased || truth.isOfEarlierNamespace(namespace, revision)) return undefined;
   if (isExact && node === "") {

@@ -28,6 +28,7 @@ export const rightsBugs: readonly PlantedBug[] = [
     file: `${history}/reader.ts`,
     find: "[before, after].every((pod)",
     replace: "[after].every((pod)",
+    seed: 10,
   },
   {
     name: "token-tells-of-hidden-changes",
@@ -44,6 +45,7 @@ export const rightsBugs: readonly PlantedBug[] = [
     file: `${apiserver}/logs/parts.ts`,
     find: "namespaceUid === namespace.uid",
     replace: "true",
+    seed: 8,
   },
   {
     name: "pod-network-reads-whole-pods",
@@ -52,6 +54,7 @@ export const rightsBugs: readonly PlantedBug[] = [
     file: `${apiserver}/history/history-request.ts`,
     find: "isPodList && listsRedactedPods(context.user, nodeName)",
     replace: "false",
+    seed: 4,
   },
   {
     name: "query-outlives-its-caller",
@@ -92,6 +95,7 @@ export const rightsBugs: readonly PlantedBug[] = [
     file: `${apiserver}/past/rbac-periods.ts`,
     find: "during.intersect(RevisionSet.of([other]))",
     replace: "during",
+    seed: 13,
   },
   {
     name: "names-of-rules-forgotten",
@@ -116,6 +120,7 @@ export const rightsBugs: readonly PlantedBug[] = [
     file: `${history}/reader.ts`,
     find: "this.#access.allowsValues(ref, revision)",
     replace: "revision > 0",
+    seed: 3,
   },
   {
     name: "exact-list-of-old-secrets",
@@ -124,6 +129,7 @@ export const rightsBugs: readonly PlantedBug[] = [
     file: `${apiserver}/past/ordinary-reads.ts`,
     find: "isExact && isSecret(kind);",
     replace: "false;",
+    seed: 3,
   },
   {
     name: "watch-from-before-the-grant",
@@ -156,6 +162,7 @@ export const rightsBugs: readonly PlantedBug[] = [
     file: `${apiserver}/past/deleted-objects.ts`,
     find: "!held.has(revision - 1)",
     replace: "false",
+    seed: 28,
   },
   {
     name: "state-with-holes",
