@@ -60,7 +60,9 @@ async function startsOfSeries(
   { resource, namespace }: UsageQuery,
 ): Promise<(name: string) => number> {
   const permissions = new PastPermissions(parts, user);
-  if (!(await permissions.wholePastIn(namespace)).isEmpty) return () => -Infinity;
+  const whole = await permissions.wholePastIn(namespace);
+  if (whole.since === 0) return () => -Infinity;
+  if (!whole.isEmpty) return () => currentNamespace(parts.objects, namespace)?.createdMs ?? Infinity;
   const permission = await permissions.of({ verbs: readVerbs, group: metricsGroup, resource, namespace });
   const index = await indexIfAny(parts);
   return (name) => readableSinceMs(parts, builtinRef(resource, namespace, name), { index, held: permission(name) });
