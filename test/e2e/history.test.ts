@@ -195,7 +195,7 @@ describe.skipIf(!onPath("kubectl") || !onPath("etcdctl"))(
         ["events", "--limit=0"],
         ["tag", "mine"],
         ["replay", "pod/any"],
-        ["export", "-o", own],
+        ["export", "--since", revision, "-o", own],
         ["at", "now", "get", "deployments", "-A"],
       ];
       for (const [name = "", ...args] of commands) {
@@ -206,6 +206,52 @@ describe.skipIf(!onPath("kubectl") || !onPath("etcdctl"))(
       for (const name of ["why", "blame", "log"])
         expect((await attempt(name, "--as=ada", "deploy/payroll")).err).toContain("you may not get");
       expect((await attempt("forget", "--as=ada", "secret/db", "-n", "shop", "--yes")).err).toContain("forbidden");
+    });
+
+    test("a new editor or viewer reads nothing that was removed before", async () => {
+      await kubectl("create", "secret", "generic", "gone", "--from-literal=password=swordfish");
+      const stored = await lastRevision();
+      await kubectl("delete", "secret", "gone");
+      await kubectl("create", "deployment", "api", "--image=web:1", "--replicas=0");
+      await kubectl("set", "env", "deploy/api", "PASSWORD=marlin");
+      await kubectl("set", "env", "deploy/api", "PASSWORD-");
+      await kubectl(
+        "run",
+        "talker",
+        "--image=web:1",
+        "--env=WORD=tarpon",
+        "--command",
+        "--",
+        "sh",
+        "-c",
+        "env; sleep 600",
+      );
+      await eventually("a stored line", async () =>
+        (await keelson("logs", "pod/talker", "-n", "shop")).includes("tarpon"),
+      );
+      await kubectl("delete", "pod", "talker", "--now");
+      await kubectl("create", "rolebinding", "eve", "--clusterrole=edit", "--user=eve");
+      await kubectl("create", "rolebinding", "vic", "--clusterrole=view", "--user=vic");
+      const secrets = `/api/v1/namespaces/shop/secrets?resourceVersion=${stored}`;
+      const seenBy = async (...as: string[]): Promise<readonly string[]> => {
+        const runs = [
+          await cluster.kubectl("get", "--raw", `${secrets}&resourceVersionMatch=Exact`, ...as),
+          await cluster.kubectl("get", "--raw", `${secrets}&watch=true&timeoutSeconds=1`, ...as),
+          await attempt("log", "secret/gone", "-n", "shop", "-p", "--show-secrets", ...as),
+          await attempt("log", "deploy/api", "-n", "shop", "-p", ...as),
+          await cluster.kubectl("logs", "talker", "-n", "shop", ...as),
+          await attempt("logs", "pod/talker", "-n", "shop", ...as),
+        ];
+        return runs.map(({ out, err }) => out + err);
+      };
+      const values = [btoa("swordfish"), btoa("swordfish"), btoa("swordfish"), "marlin", "tarpon", "tarpon"];
+      for (const user of ["eve", "vic"])
+        for (const [index, output] of (await seenBy(`--as=${user}`)).entries()) {
+          expect(output).not.toContain(values[index]);
+          expect(output).toMatch(/withheld|NotFound|Forbidden|may not get/);
+        }
+      await kubectl("create", "rolebinding", "past", "--clusterrole=system:past-reader", "--user=eve");
+      expect(await seenBy("--as=eve")).toEqual(values.map((value) => expect.stringContaining(value)));
     });
 
     test("text from writers stays text", async () => {
