@@ -32,7 +32,7 @@ export const groups: readonly Group[] = [
   {
     name: "machines-recovery",
     tier: "machines",
-    include: ["test/e2e/machines-{all-lost,continuous-backup,disaster,feed,standby*,survivors}.test.ts"],
+    include: ["test/e2e/machines-{all-lost,continuous-backup,default-backup,disaster,feed,standby*,survivors}.test.ts"],
   },
   {
     name: "machines-network",
