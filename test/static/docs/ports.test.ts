@@ -13,7 +13,7 @@ test("every port of a machine has a listener", () => {
 });
 
 test("the numbers that services choose themselves are the listed ones", () => {
-  expect(read("services/pod-network/src/machine/overlay.ts")).toContain(`"${machinePorts.overlay}"`);
+  expect(read("services/pod-network/src/machine/overlay.ts")).toContain(`port: ${machinePorts.overlay},`);
   expect(read("services/kube-proxy/src/config.ts")).toContain(`"0.0.0.0:${machinePorts.proxyHealthz}"`);
   expect(read("services/kube-proxy/src/config.ts")).toContain(`"127.0.0.1:${machinePorts.proxyMetrics}"`);
   const nodePorts = listeners.find(({ purpose }) => purpose === "node ports");
