@@ -37,7 +37,7 @@ export { hideSecretValues, isSecret, mapSecretValues, withoutBookkeeping } from 
 export type { Blame, BlameLine } from "./queries/blame.ts";
 export { blame, lastVersion } from "./queries/blame.ts";
 export { holdsData } from "./erasure/values.ts";
-export { writtenFormsOf } from "./secret-copies.ts";
+export { withoutPrivateKeys } from "./redaction/private-keys.ts";
 export type { ObjectDiff } from "./queries/diff.ts";
 export { compareStates, diff } from "./queries/diff.ts";
 export type { PastEvent } from "./queries/events.ts";

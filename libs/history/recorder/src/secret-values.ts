@@ -3,7 +3,7 @@
 import { fieldAt, type JsonObject, objectAt, textAt } from "@keelson/api";
 import { encodeBase64, utf8 } from "@keelson/base";
 import { mapSecretValues, unrecordedValuesAnnotation, withField, withoutFields } from "@keelson/history";
-import { withoutPrivateKeys } from "@keelson/history/redaction";
+import { withoutPrivateKeys } from "@keelson/history";
 
 /** In the list of what is left out, a label has this before its name, and an annotation nothing. */
 const labelPrefix = "label:";

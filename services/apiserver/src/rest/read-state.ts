@@ -99,7 +99,8 @@ export async function readPage(
       }
       if (wanted.kind === "atLeast") return { ok: true, value: await pageFromCache(parts, request, cache.revision) };
       if (collectionOf(parts.cache, request.kind).lastRevision <= wanted.revision) {
-        return { ok: true, value: await pageFromCache(parts, request, wanted.revision) };
+        const page = await pageFromCache(parts, request, wanted.revision);
+        return { ok: true, value: request.past === undefined ? page : withoutErased(page) };
       }
       return pageAtRevision(parts, request, wanted.revision);
   }
@@ -229,6 +230,13 @@ async function pageFromStore(parts: ReadStateParts, request: PageRequest, atRevi
       return { revision, objects: found, next: undefined, remaining: 0, lost, erased };
     from = new Uint8Array([...last.key, 0]);
   }
+}
+
+/** The cache of a server for an export holds a past state, which can have the placeholders of erased versions. */
+function withoutErased(page: Page): Page {
+  const erased = new Set(page.objects.filter(({ transient }) => whyLost(transient as JsonObject) === "erased"));
+  const objects = page.objects.filter((object) => !erased.has(object));
+  return { ...page, objects, erased: Array.from(erased, ({ key }) => text(key)) };
 }
 
 /** The smallest key after the last object of the page. */

@@ -5,7 +5,7 @@ import { lostText, whyLost } from "../lost-version.ts";
 import type { Versions } from "../presentation.ts";
 import { fieldChanges, type Pair, pairsOf } from "./field-changes.ts";
 import type { Path } from "./path.ts";
-import { entryLines, headOf, innerIndent, withDash } from "./yaml-lines.ts";
+import { entryLines, headOf, innerIndent, withDash, yamlLines } from "./yaml-lines.ts";
 
 export type PatchLine = { readonly mark: " " | "-" | "+"; readonly text: string };
 
@@ -13,9 +13,16 @@ export type PatchLine = { readonly mark: " " | "-" | "+"; readonly text: string 
 const contextLines = 2;
 
 export function patchLines({ before, after }: Versions): readonly PatchLine[] {
-  // Beside a lost version every field would seem to change.
-  const lost = whyLost(before) ?? whyLost(after);
-  if (lost !== undefined) return [{ mark: " ", text: `# not known: the contents of a version ${lostText[lost]}` }];
+  const [lostBefore, lostAfter] = [whyLost(before), whyLost(after)];
+  // Beside a lost version every field would seem to change, so a whole later one is only context.
+  if (lostAfter !== undefined) return [{ mark: " ", text: `# not known: these contents ${lostText[lostAfter]}` }];
+  if (lostBefore !== undefined) {
+    const note = `# what changed is not known: the earlier contents ${lostText[lostBefore]}`;
+    return [note, ...(after === undefined ? [] : yamlLines(after).map(({ text }) => text))].map((text) => ({
+      mark: " ",
+      text,
+    }));
+  }
   return (pairsOf(before ?? {}, after ?? {}) ?? []).flatMap((pair) => pairLines(pair, [], ""));
 }
 

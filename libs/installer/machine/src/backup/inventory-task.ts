@@ -38,7 +38,8 @@ export function keepBackupInventory(context: AgentContext): RunningTask | undefi
     const revisions = others.map(({ modRevision }) => modRevision).join();
     if (listed?.revisions !== revisions) listed = { revisions, backups: await configuredBackups(context, signal) };
     const own = await placeOf({ kind: "local", path: defaultBackupDirectory(files) }, settings.name, signal);
-    const backups = [own, ...listed.backups.filter(({ location }) => location !== own.location)];
+    const configured = listed.backups.filter(({ location }) => location !== own.location);
+    const backups = [own, ...configured, supersededStores(files, settings.name)];
     const inventory: BackupInventory = { safetyCopies: safetyCopiesOf(files, settings.name), backups };
     const value = utf8(JSON.stringify(inventory));
     const isPublished = kvs.some((kv) => equalBytes(kv.key, key) && equalBytes(kv.value, value));
@@ -72,6 +73,15 @@ function safetyCopiesOf(files: MachineFiles, machine: string): readonly SafetyCo
     const stats = statSync(path, { throwIfNoEntry: false });
     return stats === undefined ? [] : { machine, path, atMs: Math.round(stats.mtimeMs) };
   });
+}
+
+/** The reset of a superseded control plane has saved its store, which may have writes that the cluster lacks. */
+function supersededStores({ root }: MachineFiles, machine: string): BackupPlace {
+  const location = join(root, "var/lib/keelson-superseded");
+  const files = (existsSync(location) ? readdirSync(location) : [])
+    .filter((name) => name.endsWith(".backup"))
+    .map((name) => ({ name, atMs: Math.round(statSync(join(location, name)).mtimeMs) }));
+  return { kind: "single", location, machine, files };
 }
 
 async function isRemovalAsked(channel: RpcChannel, copy: SafetyCopy): Promise<boolean> {

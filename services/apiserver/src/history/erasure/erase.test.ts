@@ -181,7 +181,9 @@ it("no query takes an erased version for an object", async () => {
   const about = "object=deploy/web&namespace=default";
   const [diff] = (await askHistory<{ items: ObjectDiff[] }>(test, `diffs?${about}&since=${revision}`)).items;
   expect(diff?.fields).toEqual([]);
-  expect(diff && patchLines(diff)).toEqual([{ mark: " ", text: expect.stringContaining("were erased") }]);
+  const lines = diff === undefined ? [] : patchLines(diff);
+  expect(lines[0]?.text).toContain("were erased");
+  expect(lines.filter(({ mark }) => mark !== " ")).toEqual([]);
   await expect(askHistory(test, `blames?${about}&until=${revision}`)).rejects.toThrow(/^410: .*were erased/);
   expect(await askHistory(test, `undoplans?${about}&to=${revision}`)).toMatchObject({
     steps: [],

@@ -63,10 +63,13 @@ async function planForObject(request: HistoryRequest, logStores: readonly LogSto
   const exists = (await reader.get(root)) !== undefined;
   const earlier = await readErasures(request.store);
   const covered = new Set(earlier.keys().filter((key) => earlier.get(key)?.root === rootKey));
-  const scope = await findScope(reader, root, {
+  const found = await findScope(reader, root, {
     covered,
     isErased: ({ key, revision }) => revision <= (earlier.get(key)?.revision ?? 0),
   });
+  // A recording only shows another cluster. Neither that cluster's objects nor its nodes may be touched.
+  const isLive = request.recording === undefined;
+  const scope = isLive ? found : { ...found, formerRevisions: [] };
 
   const members = [{ ref: root, object: last, exists }, ...scope.owned];
   const nodes = new Map([...covered].map((key) => [key, earlier.get(key)?.nodes ?? []]));
@@ -77,7 +80,7 @@ async function planForObject(request: HistoryRequest, logStores: readonly LogSto
     return { key, replacement: replacementOf(ref, object, note) };
   });
   const refs = [...nodes.keys()].flatMap((key) => refOfKey(key) ?? []);
-  const pods = refs.filter((ref) => isResource(ref, "pods"));
+  const pods = refs.filter((ref) => isLive && isResource(ref, "pods"));
   const owned = Map.groupBy(
     refs.filter((ref) => keyOfRef(ref) !== rootKey),
     resourceName,
@@ -97,7 +100,7 @@ async function planForObject(request: HistoryRequest, logStores: readonly LogSto
     ...(await findCopies(reader, root, { ...scope, isDryRun: request.flag("dryRun") })),
   };
   const workload = { namespace: root.namespace, name: displayName(root) };
-  const isWorkload = root.group === "apps" || root.group === "batch";
+  const isWorkload = isLive && (root.group === "apps" || root.group === "batch");
   return {
     plan,
     erasures,

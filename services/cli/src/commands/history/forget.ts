@@ -45,8 +45,7 @@ It names the backups and the other objects that still have an erased value. The 
 
     const planned = await connection.call<ErasurePlan>("POST", "erasures", { ...query, dryRun: true });
     const local = dataDir === undefined ? undefined : localCopies?.findLocalCopies(dataDir, planned.sinceMs);
-    // A recording only shows the other cluster's objects, and cannot delete them.
-    const plan = withLocal({ ...planned, ...(connection.recording && { formerRevisions: [] }) }, local);
+    const plan = withLocal(planned, local);
     if (values["dry-run"]) {
       print(output, plan, ["This would erase:", ...scopeLines(plan), ...remainderLines(plan)]);
       return 0;
