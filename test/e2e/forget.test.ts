@@ -1,20 +1,19 @@
 // Proves with real processes that `keelson forget` leaves a value in no file of a local cluster: not in a store member, the
 // event log, the log store, a node or the relay. It says "erased" only then.
 import assert from "node:assert/strict";
-import { cpSync, globSync, readFileSync, statSync } from "node:fs";
+import { cpSync } from "node:fs";
 import { join, relative } from "node:path";
-import { constants, zstdDecompressSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { searchFiles } from "../judges/secrets/search-files.ts";
 import { eventually, keelson, type LocalCluster, type Ran, startLocalCluster } from "./local-cluster.ts";
 
 /** Random enough that compression cannot shorten them. */
 const values = {
-  deployment: "Zq7xK2mWv9RtLp4c",
-  statefulSet: "Hb3nY8dQs5GwJf6u",
-  custom: "Tk9eA4rXc7VmNz2p",
-  pod: "Lw6gP1yUj8EsDo3h",
+  deployment: "Zq7xK2mWv9RtLp4cB5nY",
+  statefulSet: "Hb3nY8dQs5GwJf6uK1xC",
+  custom: "Tk9eA4rXc7VmNz2pF8wD",
+  pod: "Lw6gP1yUj8EsDo3hM2qS",
 } as const;
-const zstdMagic = Buffer.from([0x28, 0xb5, 0x2f, 0xfd]);
 
 let cluster: LocalCluster;
 
@@ -28,28 +27,8 @@ async function succeed(running: Promise<Ran>): Promise<string> {
 
 const kubectl = (...words: string[]): Promise<string> => succeed(cluster.kubectl(...words));
 
-/** The archive's segments are compressed. */
-function holds(bytes: Buffer, value: string): boolean {
-  for (let at = bytes.indexOf(zstdMagic); at >= 0; at = bytes.indexOf(zstdMagic, at + 1)) {
-    try {
-      if (zstdDecompressSync(bytes.subarray(at), { finishFlush: constants.ZSTD_e_flush }).includes(value)) return true;
-    } catch {
-      continue; // these four bytes begin no frame
-    }
-  }
-  return bytes.includes(value);
-}
-
-function filesWith(value: string): readonly string[] {
-  return globSync(join(cluster.dataDir, "**/{*,.*}")).flatMap((path) => {
-    try {
-      return statSync(path).isFile() && holds(readFileSync(path), value) ? relative(cluster.dataDir, path) : [];
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
-      throw error;
-    }
-  });
-}
+const filesWith = (value: string): readonly string[] =>
+  searchFiles([cluster.dataDir], [value]).map(({ path }) => relative(cluster.dataDir, path));
 
 function workload(kind: string, name: string, value: string): object {
   const container = {

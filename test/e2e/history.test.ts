@@ -327,20 +327,20 @@ describe.skipIf(!onPath("kubectl") || !onPath("etcdctl"))(
       await kubectl("patch", "secret", "db", "-p", '{"stringData":{"password":"new"},"metadata":{"annotations":null}}');
       const { tags } = JSON.parse(await keelson("tag", "--json"));
       const stored = () => succeeds(cluster.etcdctl("get", "/registry/secrets/shop/db", `--rev=${tags[0].revision}`));
-      expect(await stored()).toContain(btoa("hunter2"));
+      expect(await stored()).toContain("k8s:enc:");
       await keelson("forget", "secret/db", "-n", "shop", "--yes");
-      await eventually("the erasure", async () => (await stored()).includes("forgotten"));
+      expect(await stored()).toContain("forgotten");
       const watch = `/api/v1/namespaces/shop/secrets?watch=true&timeoutSeconds=1&resourceVersion=${tags[0].revision}`;
-      expect(await kubectl("get", "--raw", watch)).toMatch(new RegExp(`^(?![^]*${btoa("hunter2")})[^]*${btoa("new")}`));
+      expect(await kubectl("get", "--raw", watch)).toMatch(/^\{"type":"ERROR".*"code":410/);
       const log = await keelson("log", "secret/db", "-n", "shop", "-p", "--show-secrets");
       expect(log).toContain(btoa("new"));
       expect(log).not.toContain(btoa("hunter2"));
       expect((await attempt("undo", "secret/db", "-n", "shop", "--to=good")).out).toContain(
         "erased with keelson forget",
       );
-      expect(await keelson("at", "good", "get", "deploy,secret", "-n", "shop")).toMatch(
-        /deployment.apps\/web[^]*secret\/db/,
-      );
+      const past = await attempt("at", "good", "get", "deploy,secret", "-n", "shop");
+      expect(past.out).toMatch(/^(?![^]*secret\/db)[^]*web/);
+      expect(past.err).toContain("left out of the list: the contents of secret/db");
     });
   },
 );

@@ -238,6 +238,8 @@ function argumentLists(): readonly (readonly string[])[] {
     ["secret/db", `--to=${changed}`],
     ["-f", join(folder, "next.json")],
     ["delete", "secret/db"],
+    [join(folder, "backup.db")],
+    [join(folder, "backup.db"), join(folder, "extracted.db")],
   ];
 }
 

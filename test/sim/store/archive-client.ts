@@ -138,7 +138,9 @@ export class ArchiveClient {
     const erasure = await this.#persist(() => this.#put(erasuresPrefix + erasedKey, "{}"));
     this.isErased = erasure !== undefined;
     const revision = this.#ledger.head + 20;
-    const made = await this.#persist(() => this.#put(`${holdsPrefix}tag`, JSON.stringify({ revision })));
+    const made = await this.#persist(() =>
+      this.#put(`${holdsPrefix}tag`, JSON.stringify({ revision, keepsSecrets: true })),
+    );
     if (made !== undefined && made <= revision) this.held = revision;
   }
 

@@ -1,5 +1,5 @@
-// Proves that erasing a key's past removes every earlier value from what is stored, and changes nothing else.
-import { createPrng, utf8 } from "@keelson/base";
+// Proves that erasing the past of a key or a prefix removes every earlier value from what is stored, and changes nothing else.
+import { createPrng, prefixEnd, utf8 } from "@keelson/base";
 import { expect, test } from "vitest";
 import { createStoreState, type StoreState } from "../src/mod.ts";
 import { Harness } from "./harness.ts";
@@ -50,3 +50,44 @@ test.each([1, 2, 3, 4, 5, 6])("only the earlier values of one key are gone (seed
       expect(erased).toMatch(/^\{\} +$/);
   }
 });
+
+test.each([1, 2, 3, 4, 5, 6, 7, 8])(
+  "a prefix loses exactly the versions that were replaced (seed %d)",
+  async (seed) => {
+    const [harness, prng] = [new Harness(), createPrng(`erase a prefix ${seed}`)];
+    for (const _ of harness.state.convert(([4, 3, 2, 1] as const)[seed % 4] ?? 4));
+    const names = ["/a", "/a0", ...Array.from({ length: 30 }, (_, i) => `/a/${i}`), "/a/", "/b/0"];
+    const current = new Map<string, string>();
+    const written = new Map<string, string>();
+    const change = (): void => {
+      const name = prng.pick(names);
+      if (prng.chance(0.7)) {
+        const value = `<${written.size}>`;
+        harness.put(name, value.padEnd(prng.pick([8, 2_000]), "x"));
+        current.set(name, value);
+        written.set(value, name);
+        return;
+      }
+      const isRange = prng.chance(0.2);
+      harness.apply({ deleteRange: { key: utf8(name), ...(isRange && { rangeEnd: prefixEnd(utf8(name)) }) } });
+      for (const key of current.keys()) if (isRange ? key.startsWith(name) : key === name) current.delete(key);
+    };
+    for (let step = 0; step < 300; step++) {
+      change();
+      if (prng.chance(0.2)) await harness.state.flush();
+    }
+    harness.put("marker");
+    const { revision } = harness.state;
+    const kept = new Set(current.values());
+    const due = new Set(written.keys().filter((value) => written.get(value)?.startsWith("/a/") && !kept.has(value)));
+    expect(due.size).toBeGreaterThan(100);
+
+    for (const _ of harness.state.erase({ key: utf8("/a/"), revision, replacement: utf8("{}") }))
+      if (prng.chance(0.3)) change();
+    await harness.state.flush();
+
+    harness.state = createStoreState({ storage: harness.storage });
+    const left = new Set(loggedValues(harness.state).match(/<\d+>/g));
+    expect([...written.keys()].filter((value) => left.has(value) === due.has(value))).toEqual([]);
+  },
+);

@@ -1,9 +1,9 @@
 // Proves the whole log on a virtual clock: under loss, duplication, reordering, deposed publishers, stream rewinds,
-// stream deletion, silent streams, compaction and restarts, every follower applies each revision exactly once and in
+// stream deletion, silent streams, compaction, erasures and restarts, every follower applies each revision exactly once and in
 // order, and when the faults end everybody is complete, back on live, and the stream holds everything at its place.
 import { createPrng, MinHeap, utf8, type Prng } from "@keelson/base";
 import type { PublishAck, StreamState } from "@keelson/ports";
-import { decodeEnvelope, resourceOfKey, type RevisionRecord } from "@keelson/wire";
+import { decodeEnvelope, erasuresPrefix, erasuresResource, resourceOfKey, type RevisionRecord } from "@keelson/wire";
 import { expect, test } from "vitest";
 import { EventFollower } from "./follower.ts";
 import { wholeLog } from "./follower-effects.ts";
@@ -31,9 +31,9 @@ class Store implements PublisherSource {
   readRevision = (revision: number): RevisionRecord | undefined =>
     revision < this.compacted ? undefined : this.records[revision - 2];
 
-  commit(term: number): void {
+  commit(term: number, key = `/registry/${this.#prng.pick(resources)}/ns/name-${this.#prng.below(9)}`): void {
     const revision = this.appliedRevision() + 1;
-    const keys = [`/registry/${this.#prng.pick(resources)}/ns/name-${this.#prng.below(9)}`];
+    const keys = [key];
     if (this.#prng.chance(0.01)) keys.push("/registry/minions/node-1");
     const prev = new Map<string, number>();
     for (const key of keys) prev.set(resourceOfKey(utf8(key)), this.#heads.get(resourceOfKey(utf8(key))) ?? 0);
@@ -100,6 +100,7 @@ const totals = {
   staleBeacons: 0,
   filled: 0,
   purges: 0,
+  erasures: 0,
 };
 
 class Simulation {
@@ -432,7 +433,7 @@ function faults(sim: Simulation, prng: Prng): void {
 }
 
 test("every follower applies each revision exactly once in order, whatever the bus does", () => {
-  for (let seed = 1; seed <= 6; seed++) {
+  for (let seed = 1; seed <= 8; seed++) {
     const sim = new Simulation(seed);
     const prng = createPrng(`faults-${seed}`);
     let faultAt = 500;
@@ -441,6 +442,8 @@ test("every follower applies each revision exactly once in order, whatever the b
       if (sim.now < faultAt) return;
       faultAt = sim.now + 200 + prng.below(900);
       faults(sim, prng);
+      // A new stream is too short for a replay, so only some seeds have erasures.
+      if (seed > 6 && prng.chance(0.3)) sim.store.commit(sim.term, `${erasuresPrefix}/registry/pods/ns/name-0`);
       if (sim.readers.length < 5 && prng.chance(0.2)) sim.addReader(`late-${sim.readers.length}`, undefined, true);
     });
     sim.chaos = {
@@ -482,6 +485,9 @@ function settled(sim: Simulation, seed: number): void {
   const { stream } = sim;
   const base = parseStreamDescription(stream?.description ?? "")?.base ?? -1;
   expect((stream?.last ?? 0) + base, `seed ${seed}: the stream is complete`).toBe(head);
+  const erasure = sim.store.heads().get(erasuresResource) ?? 0;
+  expect(base, `seed ${seed}: the stream has nothing from before the last erasure`).toBeGreaterThanOrEqual(erasure);
+  if (erasure > 0) totals.erasures++;
   for (const [sequence, data] of stream?.messages ?? [])
     expect(decodeEnvelope(data)?.record.revision).toBe(base + sequence);
   for (const publisher of sim.publishers) sim.depose(publisher);

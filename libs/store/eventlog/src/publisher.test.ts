@@ -338,3 +338,12 @@ test("a beacon follows news within 100 ms, and comes four times a second while t
   }
   expect(heads).toEqual({ 0: 4, 250: 4, 500: 4, 600: 6, 850: 6 });
 });
+
+test("a revision with an erased value goes out as a reference, so that no follower takes it for an object", () => {
+  commit(1, '{"metadata":{}}   ');
+  commit(1, '{"metadata":{}}');
+  machine.lead(1, 0);
+  machine.step(connection, 0);
+  const envelopes = effects().flatMap((effect) => (effect.kind === "publish" ? [decodeEnvelope(effect.payload)] : []));
+  expect(envelopes.map((envelope) => envelope?.reference)).toEqual([true, false]);
+});

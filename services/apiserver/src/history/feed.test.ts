@@ -131,6 +131,18 @@ it("resets after a gap, and for a cursor of another selection", async () => {
   expect(summary(await read(query))).toEqual(["reset gap", "snapshot a", "synced"]);
 });
 
+it("resets in place of an erased version, and leaves out one that a change replaced", async () => {
+  const early = await resumed(ownMaps);
+  await create(maps, "a", { data: { password: "hunter2" } });
+  const late = await resumed(ownMaps);
+  await write("PATCH", `${maps}/a`, { data: { password: "another" } });
+  await write("POST", `${historyRoot}/erasures?object=cm/a&namespace=default`);
+  expect(summary(await read(early))).toEqual(["reset gap", "snapshot a", "synced"]);
+  const [update] = await read(late);
+  expect(update).toMatchObject({ type: "update", after: { data: { password: "another" } } });
+  expect(update).not.toHaveProperty("before");
+});
+
 it("resets if a change is in the index, but no longer in the store", async () => {
   const query = await resumed(ownMaps);
   await create(maps, "a");

@@ -135,3 +135,14 @@ test("knows which store it is and how far it got", async () => {
     revision: 40,
   });
 });
+
+test("an erased value ends it like a compaction", async () => {
+  const { kv, ...rest } = put("/a", 11);
+  const erased = { ...rest, kv: kv && { ...kv, value: utf8("{}   ") } };
+  await watch(
+    { ...quiet, events: [put("/a", 10)] },
+    { ...quiet, events: [erased] },
+    { ...quiet, events: [put("/a", 12)] },
+  );
+  expect(seen).toEqual([[10, "put:v10", 0, 0, undefined], "compacted"]);
+});
