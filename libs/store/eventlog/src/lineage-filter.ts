@@ -6,7 +6,6 @@ import type { EventLogLimits } from "./limits.ts";
 
 export class LineageFilter {
   readonly #limits: EventLogLimits;
-  /** It is empty for a store of release 0.6 or earlier, whose messages have none. */
   #lineage: string | undefined;
   #hasAdmitted = false;
   #isInDoubt = true;
@@ -34,9 +33,7 @@ export class LineageFilter {
 
   /** Takes the repair source's answer. Returns true if messages of another lineage were admitted before. */
   answered(lineage: string): boolean {
-    // During a rolling upgrade, some members of the same store do not report its lineage yet.
-    const isFromOlderMember = lineage === "" && this.#lineage !== undefined;
-    if (isFromOlderMember || lineage === this.#lineage) return false;
+    if (lineage === this.#lineage) return false;
     const hadAdmitted = this.#hasAdmitted;
     this.#lineage = lineage;
     this.#hasAdmitted = false;

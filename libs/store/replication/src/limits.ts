@@ -100,8 +100,6 @@ export const transferReconnectMs = 100;
 export const transferResumeMs = snapshotStallMs;
 /** How long a peer may take to say what kind of snapshot it wants. */
 export const snapshotPrepareMs = 5_000;
-/** The bytes of a snapshot after which its sender asks for a sign of life (legacy-install.ts). */
-export const snapshotProbeBytes = 128 << 10;
 /** Larger terms, indexes and rounds from peers are malformed. No cluster gets there, and arithmetic stays exact. */
 export const positionMax = 2 ** 48;
 /** Largest peer frame: an append message of the core plus one entry of any size that the store accepts. */

@@ -14,7 +14,7 @@ import {
   transferWindowBytes,
 } from "./limits.ts";
 
-export type TransferOptions = {
+type TransferOptions = {
   readonly head: Init<raftpb.ImageHead>;
   /** Together with the sender's id and term, it identifies the transfer. */
   readonly sequence: number;
@@ -53,11 +53,8 @@ export class OutgoingTransfer {
     this.#source = options.chunks[Symbol.asyncIterator]();
   }
 
-  /**
-   * Resolves with true when the peer has installed or declined the snapshot. Resolves with false, before it has read a
-   * chunk, if the peer's release does not have this protocol. The caller closes `chunks`.
-   */
-  async run(): Promise<boolean> {
+  /** Resolves when the peer has installed or declined the snapshot. The caller closes `chunks`. */
+  async run(): Promise<void> {
     const { scope, connect } = this.#options;
     const watchdog = scope.child("transfer");
     watchdog.run("progress", (watch) => this.#watch(watch));
@@ -65,11 +62,9 @@ export class OutgoingTransfer {
       for (;;) {
         const channel = connect();
         try {
-          await this.#sendOn(channel);
-          return true;
+          return await this.#sendOn(channel);
         } catch (error) {
           const status = error instanceof RpcError ? error.status : undefined;
-          if (status === rpcStatus.unimplemented && !this.#hasBegun) return false;
           const isCut = status === rpcStatus.unavailable && this.#hasBegun;
           if (!isCut || this.#isOverdue || scope.stopped) throw error;
         } finally {

@@ -11,7 +11,6 @@ import {
   SimNetwork,
   SimProcess,
 } from "@keelson/sim";
-import { raftpb } from "@keelson/wire";
 import { expect, test } from "vitest";
 import { transferResumeMs, transferWindowBytes } from "./limits.ts";
 import { PeerSnapshots } from "./peer-snapshots.ts";
@@ -20,7 +19,7 @@ const header = { index: 9, term: 1, leaderTerm: 2, confState: confOf([1n, 2n]), 
 const link = { delayMs: 2, spikeShare: 0, spikeMs: 0, lossShare: 0, duplicateShare: 0, reorderShare: 0 };
 
 /** Members 1 and 3 can send to member 2, which calls `onChunk` after each chunk. */
-async function newWorld(seed: number, { isOld = false } = {}) {
+async function newWorld(seed: number) {
   const prng = createPrng(`transfer-${seed}`);
   const scheduler = new Scheduler({ prng, drain: () => undefined, eventsMax: 100_000 });
   const network = new SimNetwork(scheduler, prng, { ...link, keepaliveMs: 5_000 });
@@ -49,7 +48,7 @@ async function newWorld(seed: number, { isOld = false } = {}) {
     });
     await createSimRpcServer({ network, process }).listen(
       { address: `s${number}:1`, tls: undefined, maxRequestBytes: 1 << 20 },
-      snapshots.registrations.filter(({ method }) => !isOld || method.path === raftpb.Transport.Install.path),
+      snapshots.registrations,
     );
     return snapshots;
   };
@@ -104,11 +103,4 @@ test("a transfer that makes progress is not displaced by a later leader", async 
   await run(leader.send(2n, header, chunks(400)));
   expect(await later).toMatchObject([{ status: "rejected" }, { status: "rejected" }]);
   expect(hooks.installs).toBe(1);
-});
-
-test("a peer of an earlier release asks for nothing and gets the whole snapshot", async () => {
-  const { leader, read, received, hooks, chunks, run } = await newWorld(1, { isOld: true });
-  expect(await run(leader.prepare(2n))).toHaveLength(0);
-  await run(leader.send(2n, header, chunks(20)));
-  expect([received, hooks.installs]).toEqual([read, 1]);
 });

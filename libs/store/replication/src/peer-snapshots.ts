@@ -1,6 +1,5 @@
-// The snapshot calls of the peer transport, in both directions. `Prepare` and `Transfer` are the protocol. `Install` is
-// that of releases up to 0.6, which cannot resume; it is served for them, and used when a peer lacks the others.
-import { AppError, emptyBytes, messageOf } from "@keelson/base";
+// The snapshot calls of the peer transport, `Prepare` and `Transfer`, in both directions.
+import { AppError } from "@keelson/base";
 import {
   type Counter,
   type RpcChannel,
@@ -21,7 +20,6 @@ import type { MemberId } from "./member.ts";
 import { OutgoingTransfer } from "./outgoing-transfer.ts";
 import type { PeerHandler, PeerIdentity } from "./peer-transport.ts";
 import { decodeSnapshotHeader, validated } from "./raft-codec.ts";
-import { sendInstall } from "./legacy-install.ts";
 import type { SnapshotHeader } from "./snapshot-header.ts";
 
 export interface PeerSnapshotsOptions {
@@ -62,7 +60,6 @@ export class PeerSnapshots {
         return { request: await this.#options.running().handler.onPrepareSnapshot?.() };
       }),
       streaming(Transport.Transfer, (parts, sink) => this.#serveTransfer(parts[Symbol.asyncIterator](), sink)),
-      streaming(Transport.Install, (parts, sink) => this.#serveInstall(parts[Symbol.asyncIterator](), sink)),
     ];
   }
 
@@ -71,9 +68,6 @@ export class PeerSnapshots {
     const channel = this.#options.connect(to);
     try {
       return (await channel.unary(Transport.Prepare, this.#route(to), { timeoutMs: snapshotPrepareMs })).request;
-    } catch (error) {
-      if (error instanceof RpcError && error.status === rpcStatus.unimplemented) return emptyBytes;
-      throw error;
     } finally {
       channel.close();
     }
@@ -91,9 +85,7 @@ export class PeerSnapshots {
     this.#requireIdle(to);
     this.#receivers.add(to);
     try {
-      if (await new OutgoingTransfer({ ...snapshot, sequence: ++this.#sequence, connect, onResumed }).run()) return;
-      const channel = connect();
-      await sendInstall(channel, snapshot).finally(() => channel.close());
+      await new OutgoingTransfer({ ...snapshot, sequence: ++this.#sequence, connect, onResumed }).run();
     } finally {
       this.#receivers.delete(to);
     }
@@ -111,32 +103,17 @@ export class PeerSnapshots {
   }
 
   async #serveTransfer(parts: AsyncIterator<raftpb.TransferPart>, sink: RpcSink<raftpb.TransferAck>): Promise<void> {
-    const { first, from, header } = await this.#readHead(parts);
-    const { handler } = this.#options.running();
-    const id = { from, leaderTerm: header.leaderTerm, sequence: first.sequence };
-    if (first.resumes) await this.incoming.resume(id, { parts, sink });
-    else await this.incoming.begin(id, { parts, sink }, (chunks) => handler.onSnapshot(from, header, chunks));
-  }
-
-  async #serveInstall(parts: AsyncIterator<raftpb.ImagePart>, sink: RpcSink<raftpb.ImageReceipt>): Promise<void> {
-    const { from, header } = await this.#readHead(parts);
-    try {
-      await this.#options.running().handler.onSnapshot(from, header, chunksOf(parts));
-    } catch (error) {
-      throw new RpcError(rpcStatus.internal, messageOf(error));
-    }
-    sink.send({});
-  }
-
-  async #readHead<Part extends raftpb.ImagePart>(
-    parts: AsyncIterator<Part>,
-  ): Promise<{ first: Part; from: MemberId; header: SnapshotHeader }> {
     const next = await parts.next();
     if (next.done === true || next.value.head === undefined)
       throw new RpcError(rpcStatus.invalidArgument, "a snapshot must begin with its header");
-    const { head } = next.value;
+    const { head, sequence, resumes } = next.value;
     this.#admit(head);
-    return { first: next.value, from: head.from, header: validated(() => decodeSnapshotHeader(head)) };
+    const { from } = head;
+    const header = validated(() => decodeSnapshotHeader(head));
+    const { handler } = this.#options.running();
+    const id = { from, leaderTerm: header.leaderTerm, sequence };
+    if (resumes) await this.incoming.resume(id, { parts, sink });
+    else await this.incoming.begin(id, { parts, sink }, (chunks) => handler.onSnapshot(from, header, chunks));
   }
 
   #admit({ clusterId, from, to }: raftpb.PrepareRequest): void {
@@ -146,8 +123,4 @@ export class PeerSnapshots {
     if (!this.#options.hasGreeted(from))
       throw new RpcError(rpcStatus.failedPrecondition, "the sender has not completed a handshake");
   }
-}
-
-async function* chunksOf(parts: AsyncIterator<raftpb.ImagePart>): AsyncGenerator<Uint8Array> {
-  for (let part = await parts.next(); part.done !== true; part = await parts.next()) yield part.value.chunk;
 }

@@ -146,7 +146,7 @@ async function invalidSnapshots(target: Target): Promise<void> {
   const { prng } = target;
   while (target.going) {
     const channel = dial(target);
-    const stream = channel.stream(Transport.Install, { timeoutMs: 2_000 });
+    const stream = channel.stream(Transport.Transfer, { timeoutMs: 2_000 });
     const head = {
       clusterId: prng.chance(0.8) ? ids.cluster : 1n,
       from: prng.pick([...ids.others, 7n]),
@@ -159,9 +159,13 @@ async function invalidSnapshots(target: Target): Promise<void> {
     };
     if (prng.chance(0.9))
       stream.send(head.conf === undefined ? { head: { ...head, conf: {} } } : { head: { ...head, conf: head.conf } });
-    for (let i = prng.below(6); i > 0; i--)
-      stream.send({ chunk: new Uint8Array(prng.below(200_000)).fill(prng.below(256)) });
-    if (prng.chance(0.7)) stream.end();
+    let offset = 0;
+    for (let i = prng.below(6); i > 0; i--) {
+      const chunk = new Uint8Array(prng.below(200_000)).fill(prng.below(256));
+      stream.send({ offset, chunk });
+      offset += chunk.length;
+    }
+    if (prng.chance(0.7)) stream.send({ offset, isEnd: true });
     await answered(target, stream.responses);
     channel.close();
   }

@@ -1,5 +1,5 @@
 // `node test/judges/backup/mishaps/main.ts [--earlier CHECKOUT] [NAME…]`: some histories of the judge, with real members and the real
-// commands. With a checkout of release 0.5.0 it also upgrades a store member by member while that release's backup runs.
+// commands. With a checkout of release 0.8.0 or later it also upgrades a store member by member while that release's backup runs.
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -104,8 +104,7 @@ async function upgrade(site: Site, checkout: string): Promise<void> {
   const earlier = site.backUp(three, { checkout });
   await site.shipped(1, 1);
   await site.shipped(await site.write(1, 5), 1);
-  expectOutput(await site.run("backup", "verify", site.location), 0, /not proved: release 0.5/);
-  assert.match((await expectRestored(site, await site.contents(1))).output, /warning: not proved: release 0.5/);
+  await expectRestored(site, await site.contents(1));
   // As on machines, shippers of both releases run while members of both do.
   site.backUp(three);
   for (const member of three) {

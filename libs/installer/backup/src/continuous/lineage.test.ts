@@ -4,9 +4,10 @@ import { holdsPrefix } from "@keelson/wire";
 import { expect, test } from "vitest";
 import { must } from "@keelson/base";
 import { standbyPatienceMs } from "./limits.ts";
+import type { Repository } from "./repository.ts";
 import type { StoreLog } from "./store-log.ts";
 import { dayMs, type Machine, TestCluster } from "./testing/cluster.ts";
-import { MemoryStore, restore } from "./testing/world.ts";
+import { MemoryStore, repositoryAt, restore } from "./testing/world.ts";
 
 const latest = { kind: "latest" } as const;
 const presentOf = ({ store }: TestCluster): unknown => store.stateAt(store.revision);
@@ -33,12 +34,14 @@ async function pass(days: number, cluster: TestCluster, machine: Machine): Promi
   }
 }
 
-/** A member of 0.5, which knows neither IDs nor runs. */
-function asEarlierRelease(log: StoreLog): StoreLog {
-  return {
-    ...log,
-    read: async (request) => ({ ...(await log.read(request)), runId: "", lineage: undefined, hashes: [] }),
-  };
+/** Makes a shipper write the files of release 0.5, which have no IDs, runs or proofs. */
+function asEarlierRelease({ store, location }: TestCluster): { log: StoreLog; repository: Repository } {
+  const log = store.member("a");
+  const repository = repositoryAt(location);
+  const putSegment = repository.putSegment.bind(repository);
+  repository.putSegment = (file, segment) => putSegment(file, { ...segment, proof: undefined });
+  const read: StoreLog["read"] = async (request) => ({ ...(await log.read(request)), runId: "", lineage: undefined });
+  return { log: { ...log, read }, repository };
 }
 
 test.each(["was restarted", "kept running"])(
@@ -283,9 +286,9 @@ test("a segment of another past is not replayed, even under the right name", asy
   await expect(restore(cluster.location)).rejects.toThrow("are of different pasts");
 });
 
-test("what was shipped from members of 0.5 is restored as not proved, and goes on after their upgrade", async () => {
+test("what 0.5 has shipped is restored as not proved, and its timeline goes on", async () => {
   const cluster = new TestCluster();
-  await cluster.work(3, await cluster.started("a", { log: asEarlierRelease(cluster.store.member("a")) }));
+  await cluster.work(3, await cluster.started("a", asEarlierRelease(cluster)));
   expect(await restore(cluster.location)).toMatchObject({
     state: presentOf(cluster),
     warnings: [expect.stringMatching(/^not proved: release 0.5/)],

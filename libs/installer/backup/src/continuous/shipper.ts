@@ -150,7 +150,7 @@ export class Shipper {
       await this.#resume(answer);
       return true;
     }
-    if (answer.isCompacted || !hasSamePast(answer, known)) {
+    if (answer.isCompacted || pastIn(answer, known) !== "same") {
       await this.#recheck(known, answer);
       return true;
     }
@@ -287,16 +287,14 @@ export class Shipper {
     this.#shippedAtMs = clock.monoMs();
     if (revisions.some(({ events }) => events.some((event) => keyOf(event).startsWith(holdsPrefix))))
       this.metas.markStale();
-    return { ...position, revision: last, stateHash: answer.lastHash, runIds: proof?.runIds ?? [], timeMs };
+    return { ...position, revision: last, stateHash: answer.lastHash, runIds: proof.runIds, timeMs };
   }
 
-  /** Undefined for a member of 0.5, which states no hash for each revision. */
   #proofOf(
     position: Position,
     { runId, hashes, afterHash }: storepb.ReadLogResponse,
     times: readonly RevisionTime[],
-  ): SegmentProof | undefined {
-    if (runId === "") return undefined;
+  ): SegmentProof {
     const { written } = this.metas;
     const vague = times.flatMap(({ madeAfterMs }, i) =>
       madeAfterMs === undefined ? [] : [[position.revision + 1 + i, madeAfterMs] as const],
@@ -319,12 +317,6 @@ export class Shipper {
 function laterTimelines(all: readonly KnownTimeline[], own: TimelineId): string {
   const later = all.filter((other) => other.timeline > own.timeline && !isStray(other, all));
   return later.map((other) => `${timelineKey(other)}/${storeIdOf(other)}`).join(" ");
-}
-
-/** A member of 0.5 can prove nothing about a revision at which a restore began. Its segments carry no proof either. */
-function hasSamePast(answer: storepb.ReadLogResponse, position: Position): boolean {
-  const past = pastIn(answer, position);
-  return past === "same" || (past === "unknown" && answer.runId === "" && position.stateHash === 0);
 }
 
 /** The renewal of a lease of the cluster's own components, which they repeat within seconds of a restore. */

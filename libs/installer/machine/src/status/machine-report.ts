@@ -20,7 +20,7 @@ export type StoreReport = {
   readonly role: StoreRole;
   /** Names of the voting members as this member knows them; none while it is down. */
   readonly voters: readonly string[];
-  /** The format of its data directory. Absent while it is down, and from release 0.7.0 and earlier ones. */
+  /** The format of its data directory. Absent while it is down. */
   readonly dataFormat?: number;
 };
 

@@ -17,9 +17,8 @@ export async function askMember(member: OwnMember, timeoutMs = ownTimeoutMs): Pr
       const { header, leader, isLearner } = status;
       const { members } = await channel.unary(etcdserverpb.Cluster.MemberList, {}, { timeoutMs });
       const voters = members.flatMap((one) => (one.isLearner ? [] : one.name)).toSorted();
-      // The member of an earlier release lacks this call, or answers with 0.
-      const own = await channel.unary(storepb.Replicas.Status, {}, { timeoutMs }).catch(() => ({ dataFormat: 0 }));
-      const known = { voters, ...(own.dataFormat > 0 && { dataFormat: own.dataFormat }) };
+      const { dataFormat } = await channel.unary(storepb.Replicas.Status, {}, { timeoutMs });
+      const known = { voters, dataFormat };
       if (leader === 0n) return { role: "no-leader", ...known };
       if (isOfReplica(status)) return { role: "replica", ...known };
       return { role: isLearner ? "learner" : leader === header?.memberId ? "leader" : "follower", ...known };

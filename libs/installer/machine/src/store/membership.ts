@@ -122,13 +122,11 @@ export function performStoreStep(
   switch (step.kind) {
     case "add-member":
       if (step.isReplica === true)
-        return requireReplicaSupport(access).then(() =>
-          change(access, `add a replica at ${step.address}`, async (channel) => {
-            if ((await find(channel)) !== undefined) return;
-            await confirmLock(channel);
-            await channel.unary(storepb.Replicas.Add, { peerUrls: [peerUrl(step.address)] }, storeCall);
-          }),
-        );
+        return change(access, `add a replica at ${step.address}`, async (channel) => {
+          if ((await find(channel)) !== undefined) return;
+          await confirmLock(channel);
+          await channel.unary(storepb.Replicas.Add, { peerUrls: [peerUrl(step.address)] }, storeCall);
+        });
       return change(access, `add a member at ${step.address}`, async (channel) => {
         // The answer to an earlier attempt may have been lost.
         if ((await find(channel)) !== undefined) return;
@@ -147,20 +145,6 @@ export function performStoreStep(
       });
     case "await-voter":
       return awaitVoter(step.address, () => attempt(() => withQuorum(access, find)));
-  }
-}
-
-/** The commands of an earlier release would take a standby for a machine that is joining, and remove it while it is down. */
-async function requireReplicaSupport(access: StoreAccess): Promise<void> {
-  for (const voter of (await listMembers(access)).filter(({ isLearner }) => !isLearner)) {
-    try {
-      await withChannel(voter.address, access.tls, (channel) => channel.unary(storepb.Replicas.Status, {}, storeCall));
-    } catch (error) {
-      if (!(error instanceof RpcError)) throw error;
-      const isOld = error.status === rpcStatus.unimplemented;
-      const why = isOld ? "runs a release without standbys: upgrade it first" : `does not answer: ${error.message}`;
-      throw new AppError("machine.not-now", `${voter.name} ${why}`, { cause: error });
-    }
   }
 }
 

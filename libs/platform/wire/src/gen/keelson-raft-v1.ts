@@ -1433,89 +1433,6 @@ export const ImageHead = {
 };
 
 
-export type ImagePart = {
-  readonly head: ImageHead | undefined;
-  readonly chunk: Uint8Array;
-};
-
-export const ImagePart = {
-  write(m: Init<ImagePart>, w: ByteWriter): void {
-    if (m.head !== undefined) {
-      w.uint32(10);
-      if (m.head instanceof Uint8Array) w.bytes(m.head);
-      else {
-        const start = w.open();
-        ImageHead.write(m.head, w);
-        w.close(start);
-      };
-    }
-    if (m.chunk !== undefined && m.chunk.length > 0) {
-      w.uint32(18);
-      w.bytes(m.chunk);
-    }
-  },
-  encode(message: Init<ImagePart>): Uint8Array {
-    const w = new ByteWriter();
-    ImagePart.write(message, w);
-    return w.finish();
-  },
-  read(r: ByteReader): ImagePart {
-    let head: ImageHead | undefined = undefined;
-    let chunk: Uint8Array = emptyBytes;
-    while (!r.done) {
-      const key = r.tag();
-      switch (key) {
-        case 10: {
-          head = ImageHead.read(r.nested());
-          break;
-        }
-        case 18: {
-          chunk = r.bytes();
-          break;
-        }
-        default:
-          r.skip(key);
-      }
-    }
-    return { head, chunk };
-  },
-  decode(bytes: Uint8Array): ImagePart {
-    return ImagePart.read(new ByteReader(bytes));
-  },
-};
-
-
-export type ImageReceipt = {
-
-};
-
-export const ImageReceipt = {
-  write(_m: Init<ImageReceipt>, _w: ByteWriter): void {
-
-  },
-  encode(message: Init<ImageReceipt>): Uint8Array {
-    const w = new ByteWriter();
-    ImageReceipt.write(message, w);
-    return w.finish();
-  },
-  read(r: ByteReader): ImageReceipt {
-
-    while (!r.done) {
-      const key = r.tag();
-      switch (key) {
-
-        default:
-          r.skip(key);
-      }
-    }
-    return {  };
-  },
-  decode(bytes: Uint8Array): ImageReceipt {
-    return ImageReceipt.read(new ByteReader(bytes));
-  },
-};
-
-
 export type PrepareRequest = {
   readonly clusterId: bigint;
   readonly from: bigint;
@@ -1777,15 +1694,6 @@ export const Transport = {
     encodeResponse: TransferAck.encode,
     decodeResponse: TransferAck.decode,
   } satisfies RpcMethod<TransferPart, TransferAck> as RpcMethod<TransferPart, TransferAck>,
-  Install: {
-    path: "/keelson.raft.v1.Transport/Install",
-    requestStream: true,
-    responseStream: false,
-    encodeRequest: ImagePart.encode,
-    decodeRequest: ImagePart.decode,
-    encodeResponse: ImageReceipt.encode,
-    decodeResponse: ImageReceipt.decode,
-  } satisfies RpcMethod<ImagePart, ImageReceipt> as RpcMethod<ImagePart, ImageReceipt>,
   Describe: {
     path: "/keelson.raft.v1.Transport/Describe",
     requestStream: false,
