@@ -158,15 +158,13 @@ export class StoreCluster {
     const { etcd } = this.#options;
     const main = checkout === undefined ? mainOf("store") : storeMainIn(checkout);
     const program = etcd === undefined ? [process.execPath, main] : [etcd];
-    // An upgraded cluster has members of data format 3.
-    const format = etcd === undefined && name === this.names[2] && { ETCD_DATA_FORMAT: "3" };
     this.#members.spawn(name, {
       cluster: this.names,
       state: joins ? "existing" : "new",
       command: [...(this.packets?.within(name) ?? []), ...program],
       flags: { ...(etcd === undefined && { "instance-name": name }), ...this.certificates?.flags },
       args: this.#options.flags,
-      env: { NODE_COMPILE_CACHE: compileCache, ...format, ...this.#clockEnvironment(name) },
+      env: { NODE_COMPILE_CACHE: compileCache, ...this.#clockEnvironment(name) },
     });
   }
 

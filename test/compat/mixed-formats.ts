@@ -1,6 +1,5 @@
-// A member of an earlier release in one cluster with members of today's formats. Each in turn falls behind and receives
+// A member of an earlier release with data format 3, in one cluster with today's members. Each in turn falls behind and receives
 // a snapshot from another; in the end all have the same revisions and state hashes.
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { utf8 } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
@@ -16,8 +15,7 @@ const valueSizes = [10, 600, 1_024, 4_096, 30_000];
 export async function mixedFormats(earlier: string): Promise<string[]> {
   const store = new StoreProcesses(await freePorts(9), { flags });
   const launches: Readonly<Record<number, SpawnOptions>> = {
-    1: { main: earlier },
-    3: { flags: { "data-format": "1" } },
+    1: { main: earlier, flags: { "data-format": "3" } },
   };
   const start = (member: number): void => store.spawn(member, launches[member]);
   const problems: string[] = [];
@@ -46,21 +44,10 @@ export async function mixedFormats(earlier: string): Promise<string[]> {
       states.add(lines.filter((line) => line.startsWith("revision ")).join("\n"));
     }
     if (states.size > 1 || states.has("")) problems.push("the members have different keys or revisions");
-    if (newestFormatOf(earlier) >= 4) return problems;
-    store.spawn(2, { main: earlier });
-    await store.ended(2);
-    if (!store.logOf(2).includes("tables of format 6")) problems.push("the earlier release did not reject format 4");
     return problems;
   } finally {
     await store.stop();
   }
-}
-
-/** The newest data format that the release with this `main.ts` reads. */
-export function newestFormatOf(main: string): number {
-  const { version } = JSON.parse(readFileSync(join(main, "../../../../package.json"), "utf8")) as { version: string };
-  if (/^0\.[0-4]\./.test(version)) return 2;
-  return /^0\.[56]\./.test(version) ? 3 : 4;
 }
 
 async function lead(store: StoreProcesses, member: number): Promise<void> {

@@ -1,4 +1,4 @@
-// A rolling upgrade and rollback under load: three members of an earlier release, run from its checkout, are replaced
+// A rolling upgrade and rollback under load: three members of release 0.8.0, run from its checkout, are replaced
 // one at a time during 200 requests a second. Prints the failures and the longest time without a response.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connect, type StoreClient } from "@keelson/client";
 import { storeMain } from "../harness/store-members.ts";
 import { StoreProcesses } from "../e2e/store-processes.ts";
-import { mixedFormats, newestFormatOf } from "./mixed-formats.ts";
+import { mixedFormats } from "./mixed-formats.ts";
 
 const perSecond = 200;
 const largeValueBytes = 4_096;
@@ -74,11 +74,9 @@ export async function upgrade(checkout: string): Promise<number> {
   try {
     const load = new SteadyLoad(client);
     for (const [direction, main, flags] of [
+      ["to format 3", earlier, { "data-format": "3" }],
       ["upgrade", storeMain, {}],
       ["way back", earlier, {}],
-      ["upgrade to format 4", storeMain, { "data-format": "4" }],
-      ["back to the earlier format", storeMain, { "data-format": String(newestFormatOf(earlier)) }],
-      ["way back again", earlier, {}],
     ] as const) {
       for (const member of members) {
         await sleep(2_000);

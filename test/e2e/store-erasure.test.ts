@@ -1,5 +1,5 @@
-// Proves with real members that one erasure removes the past of thousands of keys from every file, in both kinds of data
-// format and on a replica, and that the store confirms it only then. With KEELSON_EARLIER_STORE_MAIN, it also proves that a
+// Proves with real members that one erasure removes the past of thousands of keys from every file, also
+// on a replica, and that the store confirms it only then. With KEELSON_EARLIER_STORE_MAIN, it also proves that a
 // member of that release is named, and erases its copy once it is upgraded.
 import { join } from "node:path";
 import { createPrng, must, text, utf8 } from "@keelson/base";
@@ -36,9 +36,6 @@ async function start(members: readonly number[], flags: Readonly<Record<string, 
 
 test("a prefix of 3,000 keys is in no file once the store confirms it", { timeout: 300_000 }, async () => {
   const { store, put, compact, pending, valueAt } = await start([1, 2, 3]);
-  await store.kill(2, "SIGTERM");
-  store.spawn(2, { flags: { "data-format": "3" } });
-  await store.ready();
   const added = await keelson("store", "replica", "add", "m4", store.peerUrl(4), "--endpoints", store.endpoint(1));
   expect(added.code, added.err).toBe(0);
   store.spawn(4, { join: [1, 2, 3, 4] });

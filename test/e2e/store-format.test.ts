@@ -1,10 +1,9 @@
-// Proves that data in format 1 opens completely: a member killed after leases, users, a compaction and changes that are
+// Proves that a member converts data in format 1 completely: a member killed after leases, users, a compaction and changes that are
 // only in its WAL, and one killed while it received a snapshot. test/compat/README.md says how they were made.
 import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { openLmdbStorage } from "@keelson/adapters";
 import { must, text, utf8 } from "@keelson/base";
-import { currentGeneration } from "@keelson/mvcc";
 import { etcdserverpb, type mvccpb } from "@keelson/wire";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { freePorts } from "../harness/free-ports.ts";
@@ -65,35 +64,14 @@ test.each(["first", "second"])(
     });
     expect(await store.channel(1).unary(Auth.UserGet, { name: "eve" })).toMatchObject({ roles: ["reader"] });
     if (start === "first") {
+      expect(store.logOf(1, 100)).toContain('"from":1,"to":4');
+      expect(readFileSync(join(store.directory, "m1/data/data.mdb")).includes("größer als ASCII")).toBe(false);
       await store.kill(1);
       store.spawn(1);
       await store.ready();
     }
   },
 );
-
-test("the directory stays one that its release reads, until a flag says otherwise", async () => {
-  const before = (await read(44)).kvs;
-  const formats: unknown[] = [];
-  const starts = [
-    { "history-index": "sparse" },
-    { "data-format": "4" },
-    {},
-    { "data-format": "3" },
-    { "history-index": "full" },
-    {},
-  ];
-  for (const next of starts) {
-    await store.kill(1);
-    const storage = openLmdbStorage({ directory: join(store.directory, "m1/data") });
-    formats.push(storage.table(`${currentGeneration(storage)}.meta`).get(new Uint8Array(1))?.[0]);
-    await storage.close();
-    store.spawn(1, { flags: { ...flags, ...next } });
-    await store.ready();
-    expect((await retried(() => read(44))).kvs).toEqual(before);
-  }
-  expect(formats).toEqual([2, 3, 6, 6, 4, 2]);
-}, 60_000);
 
 test("a member that was killed while it took over the state of another has its own, and then that", async () => {
   const half = join(import.meta.dirname, "../compat/format-1/half-image.tar.gz");

@@ -1,4 +1,4 @@
-// Proves data format 4 on a real member and real files: conversions that are killed or meet a full disk, space that
+// Proves the value log on a real member and real files: conversions that are killed or meet a full disk, space that
 // comes back by itself, an erased value that is in no file, damage that is never served, and snapshots between members.
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -9,75 +9,73 @@ import { crc32c, must, utf8 } from "@keelson/base";
 import { erasuresPrefix, etcdserverpb } from "@keelson/wire";
 import { expect, onTestFinished, test } from "vitest";
 import { freePorts } from "../harness/free-ports.ts";
-import { retried, sleep, StoreProcesses } from "./store-processes.ts";
+import { checkOutRelease } from "../harness/earlier-release.ts";
+import { retried, sleep, type SpawnOptions, StoreProcesses } from "./store-processes.ts";
 
 const { KV, Maintenance } = etcdserverpb;
 const mayMount = process.platform === "linux" && process.getuid?.() === 0;
 const mebibyte = 1024 ** 2;
 const patiently = { timeout: 60_000, interval: 20 };
 
-async function start(flags: Readonly<Record<string, string>>) {
+async function start(flags: Readonly<Record<string, string>> = {}) {
   const store = await StoreProcesses.start({ members: [1], flags });
   onTestFinished(() => store.stop());
   const directory = flags["data-dir"] ?? join(store.directory, "m1");
   const put = async (key: string, value: Uint8Array): Promise<number> =>
     (await retried(() => store.channel(1).unary(KV.Put, { key: utf8(key), value }))).header?.revision ?? 0;
-  const spawn = (format: string): void => store.spawn(1, { flags: { "data-format": format } });
-  const hashAs = async (format: string): Promise<number> => {
+  const restartedHash = async (options?: SpawnOptions): Promise<number> => {
     if (store.runs(1)) await store.kill(1, "SIGTERM");
-    spawn(format);
+    store.spawn(1, options);
     await store.ready();
     return (await retried(() => store.channel(1).unary(Maintenance.HashKV, {}))).hash;
   };
   const filesWith = (text: string, pattern = "{data,data/log}/*.{mdb,dat}"): string[] =>
     globSync(`${directory}/${pattern}`).filter((path) => readFileSync(path).includes(text));
-  return { store, directory, put, spawn, hashAs, filesWith };
+  return { store, directory, put, restartedHash, filesWith };
 }
 
-test.skipIf(!mayMount)(
-  "a conversion survives kills and a full disk, in both directions",
-  { timeout: 400_000 },
-  async () => {
-    const disk = mkdtempSync(join(tmpdir(), "keelson-conversion-"));
-    execFileSync("mount", ["-t", "tmpfs", "-o", "size=500m", "tmpfs", disk]);
-    onTestFinished(() => {
-      execFileSync("umount", ["--lazy", disk]);
-      rmSync(disk, { recursive: true });
-    });
-    const freeBytes = (): number => statfsSync(disk).bavail * statfsSync(disk).bsize;
-    const { store, directory, put, spawn, hashAs } = await start({ "data-dir": join(disk, "m1"), "data-format": "3" });
-    for (let i = 0; i < 100; i++) await put(`key ${i % 70}`, randomBytes(mebibyte / 2));
-    const hash = await hashAs("keep");
+test.skipIf(!mayMount)("a conversion survives kills and a full disk", { timeout: 400_000 }, async () => {
+  const disk = mkdtempSync(join(tmpdir(), "keelson-conversion-"));
+  execFileSync("mount", ["-t", "tmpfs", "-o", "size=500m", "tmpfs", disk]);
+  onTestFinished(() => {
+    execFileSync("umount", ["--lazy", disk]);
+    rmSync(disk, { recursive: true });
+  });
+  const freeBytes = (): number => statfsSync(disk).bavail * statfsSync(disk).bsize;
+  const { store, put, restartedHash, filesWith } = await start({ "data-dir": join(disk, "m1") });
+  // The last release that writes format 3.
+  const checkout =
+    process.env["KEELSON_EARLIER_RELEASE"] ?? checkOutRelease("72ed7fc0", join(store.directory, "earlier"));
+  const earlier = { main: join(checkout, "services/store/src/main.ts") };
+  await restartedHash({ ...earlier, flags: { "data-format": "3" } });
+  await put("marked", utf8("a value of format 3"));
+  for (let i = 0; i < 100; i++) await put(`key ${i % 70}`, randomBytes(mebibyte / 2));
+  const hash = await restartedHash(earlier);
+  await store.kill(1, "SIGTERM");
 
-    for (const { from, to } of [
-      { from: "3", to: "4" },
-      { from: "4", to: "3" },
-    ]) {
-      await store.kill(1, "SIGTERM");
-      for (const leftBytes of [45 * mebibyte, 5 * mebibyte]) {
-        writeFileSync(join(disk, "filler"), new Uint8Array(freeBytes() - leftBytes));
-        spawn(to);
-        expect(await store.ended(1)).toBe(1);
-        expect(store.logOf(1)).toContain(`which keeps format ${from}`);
-        expect(freeBytes()).toBeGreaterThan(leftBytes - 4 * mebibyte);
-        rmSync(join(disk, "filler"));
-      }
-      const before = freeBytes();
-      for (const copiedBytes of [10 * mebibyte, 45 * mebibyte]) {
-        spawn(to);
-        for (let i = 0; i < 10_000 && freeBytes() > before - copiedBytes; i++) await sleep(2);
-        await store.kill(1);
-      }
-      expect(await hashAs(to)).toBe(hash);
-      expect(globSync(`${directory}/data/log/*`).length > 0).toBe(to === "4");
-    }
-  },
-);
+  for (const leftBytes of [100 * mebibyte, 5 * mebibyte]) {
+    writeFileSync(join(disk, "filler"), new Uint8Array(freeBytes() - leftBytes));
+    store.spawn(1);
+    expect(await store.ended(1)).toBe(1);
+    expect(store.logOf(1)).toMatch(/from format 3 to 4 needs 12\d MiB/);
+    expect(freeBytes()).toBeGreaterThan(leftBytes - 4 * mebibyte);
+    rmSync(join(disk, "filler"));
+  }
+  const before = freeBytes();
+  for (const copiedBytes of [10 * mebibyte, 30 * mebibyte, 48 * mebibyte]) {
+    store.spawn(1);
+    for (let i = 0; i < 10_000 && freeBytes() > before - copiedBytes; i++) await sleep(2);
+    await store.kill(1);
+  }
+  expect(await restartedHash()).toBe(hash);
+  await store.kill(1, "SIGTERM");
+  expect(filesWith("a value of format 3")).toEqual([expect.stringMatching(/\.dat$/)]);
+  expect(await restartedHash(earlier)).toBe(hash);
+});
 
 test("space comes back, erased values leave the files, and damage ends the member", { timeout: 300_000 }, async () => {
-  const { store, put, spawn, hashAs, filesWith } = await start({ "data-format": "3" });
-  await put("secret", utf8("leaked in format 3"));
-  await hashAs("4");
+  const { store, put, restartedHash, filesWith } = await start();
+  await put("secret", utf8("leaked before a compaction"));
   let revision = 0;
   for (let i = 0; i < 60; i++) revision = await put(i % 6 === 0 ? `kept ${i}` : "replaced", randomBytes(200_000));
   await store.channel(1).unary(KV.Compact, { revision });
@@ -85,9 +83,9 @@ test("space comes back, erased values leave the files, and damage ends the membe
     .poll(async () => (await store.channel(1).unary(Maintenance.Status, {})).dbSize, patiently)
     .toBeLessThan(4_000_000);
 
-  await put("secret", utf8("leaked in format 4"));
+  await put("secret", utf8("leaked after it"));
   await put("secret", utf8("the current value"));
-  await expect.poll(() => filesWith("leaked in format 4"), patiently).not.toEqual([]);
+  await expect.poll(() => filesWith("leaked after it"), patiently).not.toEqual([]);
   expect(filesWith("leaked", "wal/*")).not.toEqual([]);
   await put(`${erasuresPrefix}secret`, utf8("{}"));
   await expect.poll(() => filesWith("leaked"), patiently).toEqual([]);
@@ -101,7 +99,7 @@ test("space comes back, erased values leave the files, and damage ends the membe
   await store.kill(1, "SIGTERM");
   expect(filesWith("leaked")).toEqual([]);
 
-  await hashAs("keep");
+  await restartedHash();
   await expect.poll(() => filesWith("leaked", "wal/*"), patiently).toEqual([]);
   await store.kill(1, "SIGTERM");
 
@@ -109,7 +107,7 @@ test("space comes back, erased values leave the files, and damage ends the membe
   const bytes = readFileSync(path);
   bytes.write("T", bytes.indexOf("the current value"));
   writeFileSync(path, bytes);
-  spawn("keep");
+  store.spawn(1);
   await store.ready();
   await retried(() => store.channel(1).unary(KV.Range, { key: utf8("kept 0") }));
   await expect(store.channel(1).unary(KV.Range, { key: utf8("secret") })).rejects.toMatchObject({ status: 14 });
@@ -117,7 +115,7 @@ test("space comes back, erased values leave the files, and damage ends the membe
   expect(store.logOf(1)).toContain("has a wrong checksum");
 
   rmSync(path);
-  spawn("keep");
+  store.spawn(1);
   expect(await store.ended(1)).toBe(1);
   expect(store.logOf(1)).toContain("because it is missing");
 });
@@ -126,7 +124,7 @@ test(
   "a store of one that follows the advice for a damaged past value keeps its keys",
   { timeout: 120_000 },
   async () => {
-    const { store, put, hashAs, filesWith } = await start({});
+    const { store, put, restartedHash, filesWith } = await start({});
     const past = { key: utf8("key"), revision: await put("key", utf8("the past value")) };
     await put("key", utf8("the current value"));
     await store.kill(1, "SIGTERM");
@@ -143,7 +141,7 @@ test(
     await store.ready();
     await store.channel(1).unary(KV.Compact, { revision: await put("any", utf8("write")), physical: true });
     await store.channel(1).unary(Maintenance.Defragment, {}); // this reads every entry of that file
-    await hashAs("keep");
+    await restartedHash();
     expect(filesWith("The past value", "data/log/*")).toEqual([]);
     expect((await store.channel(1).unary(KV.Range, { key: past.key })).kvs).toMatchObject([{ version: 2 }]);
   },
@@ -194,13 +192,11 @@ test("values that end in their own CRC are not confused by a copy", { timeout: 1
   expect(await (await fetch(`http://${store.endpoint(follower)}/metrics`)).text()).toMatch(/receive_success\S* [1-9]/);
 });
 
-test.skipIf(!mayMount).each([
-  { format: "4", need: /needs 3\d MiB/ },
-  { format: "3", need: /needs about the leader's/ },
-])(
-  "a member of format $format without room for a snapshot says so, and catches up once it has room",
+test.skipIf(!mayMount)(
+  "a member without room for a snapshot says so, and catches up once it has room",
   { timeout: 240_000 },
-  async ({ format, need }) => {
+  async () => {
+    const need = /needs 3\d MiB/;
     const disk = mkdtempSync(join(tmpdir(), "keelson-snapshot-room-"));
     execFileSync("mount", ["-t", "tmpfs", "-o", "size=400m", "tmpfs", disk]);
     onTestFinished(() => {
@@ -210,7 +206,7 @@ test.skipIf(!mayMount).each([
     const store = new StoreProcesses(await freePorts(9), { flags: snapshotFlags });
     onTestFinished(() => store.stop());
     const small = {
-      flags: { "data-dir": join(disk, "m3"), "wal-dir": join(store.directory, "wal3"), "data-format": format },
+      flags: { "data-dir": join(disk, "m3"), "wal-dir": join(store.directory, "wal3") },
     };
     for (const member of [1, 2, 3]) store.spawn(member, member === 3 ? small : {});
     await store.ready();

@@ -101,9 +101,7 @@ export class ControlPlane {
   }
 
   async startMember(member: number, { store: command, env } = this.#options.programs): Promise<void> {
-    // An upgraded cluster has members of data format 3.
-    const format = member === 3 && { ETCD_DATA_FORMAT: "3" };
-    this.store.spawn(member, { cluster: members, command, env: { ...env, ...format } });
+    this.store.spawn(member, { cluster: members, command, env: { ...env } });
     await this.untilServing([member]);
   }
 

@@ -7,7 +7,6 @@ import { openLmdbStorage } from "@keelson/adapters/lmdb";
 import { createNodeDisk, lockDirectory } from "@keelson/adapters/node";
 import { type BackupContents, ensureDirectory, openStorage, saveBackup } from "@keelson/backup";
 import { AppError, messageOf, must } from "@keelson/base";
-import { createStoreState } from "@keelson/etcd";
 import { loadSettings, type MachineFiles, machineManifest, type Restored } from "@keelson/machine";
 import {
   backupOfPreviousStore,
@@ -15,7 +14,7 @@ import {
   previousManifest,
   previousStores,
 } from "@keelson/machine/backup/internal";
-import { applyWholeLog } from "@keelson/service-store/internal";
+import { applyWholeLog, openState } from "@keelson/service-store/internal";
 import { snapshotOfState } from "./scratch-member.ts";
 
 /** For the end of a restore, which has succeeded whatever happens here. The restore holds the folder's lock. */
@@ -97,7 +96,7 @@ async function saveStoppedMember(
   ensureDirectory(location);
   const storage = openLmdbStorage({ directory: join(dataDir, "data") });
   try {
-    const state = createStoreState({ storage });
+    const state = await openState({ storage });
     await applyWholeLog(createNodeDisk(), dataDir, state);
     await saveBackup(openStorage(location), basename(path), {
       snapshot: Readable.from(snapshotOfState(state)),

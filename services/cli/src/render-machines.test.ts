@@ -51,15 +51,3 @@ test("JSON has the same value and no control characters", () => {
   expect(JSON.parse(machinesJson(status))).toEqual(status);
   expect(machinesJson(status)).toMatch(/^[ -~\n]*$/);
 });
-
-test("a member of an earlier data format is named, with the command that converts it", () => {
-  const withFormats = (...formats: number[]): string =>
-    machinesTable({
-      ...status,
-      machines: formats.map((storeDataFormat, i) => ({ ...machine, name: `cp-${i + 1}`, storeDataFormat })),
-    });
-  expect(withFormats(4, 3)).toMatch(
-    /cp-1 has 4, cp-2 has 3\n.*\n +keelson reconfigure --extra-args store.data-format=4/,
-  );
-  expect(withFormats(4, 4)).not.toContain("format");
-});

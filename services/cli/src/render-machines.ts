@@ -9,8 +9,6 @@ const missingReports: Readonly<Record<Exclude<MachineStatus["report"], "current"
   unreadable: "no report: this release cannot read it",
 };
 
-const newestDataFormat = 4;
-
 export function machinesTable({ machines, store }: ClusterStatus): string {
   const rows = machines.map((machine) =>
     [
@@ -28,12 +26,7 @@ export function machinesTable({ machines, store }: ClusterStatus): string {
   const problems = machines.flatMap(({ name, report, problems: own = [] }) =>
     problemLines(own, `${name}${report === "silent" ? " (last report)" : ""}: `),
   );
-  return [
-    table([head, ...rows]),
-    "",
-    ...[quorumLine(store), ...formatLines(machines), ...warnings].map(printable),
-    ...problems,
-  ].join("\n");
+  return [table([head, ...rows]), "", ...[quorumLine(store), ...warnings].map(printable), ...problems].join("\n");
 }
 
 /** A remedy is indented, so that none of its lines can pass for a row or another problem. */
@@ -71,17 +64,6 @@ function quorumLine({ hasQuorum, voters, up, unknown, leader }: QuorumStatus): s
     ...(down.length === 0 ? [] : [`down: ${down.join(", ")}`]),
     unknown.length === 0 ? tolerance : `no report from: ${unknown.join(", ")}`,
   ].join("; ");
-}
-
-/** Nothing while all members have the newest data format. */
-function formatLines(machines: readonly MachineStatus[]): readonly string[] {
-  const members = machines.filter(({ storeDataFormat }) => storeDataFormat !== undefined);
-  if (members.every(({ storeDataFormat = 0 }) => storeDataFormat >= newestDataFormat)) return [];
-  return [
-    `store data formats: ${members.map(({ name, storeDataFormat }) => `${name} has ${storeDataFormat}`).join(", ")}`,
-    `  Format ${newestDataFormat} takes less space, but 0.6 cannot read it. To convert a member, on one machine at a time:`,
-    `    keelson reconfigure --extra-args store.data-format=${newestDataFormat}`,
-  ];
 }
 
 /** Control and formatting characters become `\uXXXX`. */

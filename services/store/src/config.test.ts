@@ -47,13 +47,6 @@ it("takes the usual cost for passwords in place of one out of range, and says so
   }
 });
 
-it("keeps the data format unless one is named, and rejects a history index that contradicts it", () => {
-  expect([config().dataFormat, config("--data-format=2", "--history-index=sparse").dataFormat]).toEqual([undefined, 2]);
-  expect(parseStoreConfig(["--data-format=3", "--history-index=full"], {})).toMatchObject({
-    problems: ["--history-index=full contradicts --data-format=3"],
-  });
-});
-
 describe("members", () => {
   const cluster = "a=http://127.0.0.1:1,b=http://127.0.0.1:2,b=http://127.0.0.1:3";
 

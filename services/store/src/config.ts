@@ -1,8 +1,5 @@
 // Builds the store's configuration from flags, ETCD_* variables and a configuration file. It is pure, and reports all
 // problems at once.
-import type { DataFormat } from "@keelson/etcd";
-import type { HistoryIndexKind } from "@keelson/mvcc";
-import { hasHistoryIndex } from "@keelson/mvcc/internal";
 import { parseDuration } from "@keelson/base";
 import { bcryptCosts } from "@keelson/ports";
 import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
@@ -65,10 +62,6 @@ type MemberConfig = {
   readonly avoidsLeadership?: boolean;
   readonly heartbeatMs: number;
   readonly electionMs: number;
-  /** Undefined: keep the data directory's index. */
-  readonly historyIndex: HistoryIndexKind | undefined;
-  /** Undefined: keep the data directory's format. */
-  readonly dataFormat: DataFormat | undefined;
   readonly snapshotCount: number;
   readonly snapshotCatchupEntries: number;
   /** Undefined: no limit. */
@@ -159,18 +152,6 @@ function effectiveValues(parsed: Readonly<Record<string, unknown>>, given: Reado
   return Object.fromEntries(entries) as Values;
 }
 
-function historyIndexOf(values: Values): HistoryIndexKind | undefined {
-  return (["sparse", "full"] as const).find((kind) => kind === values["history-index"]);
-}
-
-function dataFormatOf(values: Values, problems: string[]): DataFormat | undefined {
-  const format = ([1, 2, 3, 4] as const).find((number) => String(number) === values["data-format"]);
-  const index = historyIndexOf(values);
-  if (format !== undefined && index !== undefined && !hasHistoryIndex(format, index))
-    problems.push(`--history-index=${index} contradicts --data-format=${format}`);
-  return format;
-}
-
 function build(values: Values, given: ReadonlySet<string>, findings: Findings): StoreConfig {
   const { problems, warnings } = findings;
   const urlsOf = (flag: `listen-${string}-urls` & keyof Values): StoreUrl[] => parseUrls(flag, values[flag], problems);
@@ -220,8 +201,6 @@ function build(values: Values, given: ReadonlySet<string>, findings: Findings): 
     maxLearners: values["max-learners"],
     heartbeatMs,
     electionMs,
-    historyIndex: historyIndexOf(values),
-    dataFormat: dataFormatOf(values, problems),
     snapshotCount: values["snapshot-count"],
     snapshotCatchupEntries: values["snapshot-catchup-entries"],
     quotaBytes: quota < 0 ? undefined : quota === 0 ? defaultQuotaBytes : quota,

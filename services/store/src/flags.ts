@@ -81,18 +81,6 @@ export const storeFlags = {
     unit: "ms",
     help: "lower bound of the randomised election timeout; extended while disks or the network are slow",
   },
-  "history-index": {
-    kind: "string",
-    default: "keep",
-    oneOf: ["keep", "sparse", "full"],
-    help: "sparse writes faster; full is --data-format=1; keep uses the existing index (sparse if new)",
-  },
-  "data-format": {
-    kind: "string",
-    default: "keep",
-    oneOf: ["keep", "1", "2", "3", "4"],
-    help: "convert the data directory at startup: 4 takes the least space, 3 can also be read by 0.5 and 0.6, and 2 by 0.1 to 0.4; keep uses the existing format (4 if new)",
-  },
   "snapshot-count": count("applied entries between two log compactions", 10_000),
   ...graduated(
     "snapshot-catchup-entries",

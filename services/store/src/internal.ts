@@ -6,3 +6,4 @@ export { parseUrls } from "./urls.ts";
 export { readProgress } from "./replica/lag.ts";
 export { recoveryRevisionBump } from "./limits.ts";
 export { applyWholeLog } from "./recovery/stopped-member.ts";
+export { openState } from "./member/open-state.ts";

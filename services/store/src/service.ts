@@ -287,8 +287,6 @@ async function startMember(
     },
     maxRequestBytes: config.maxRequestBytes,
     maxTxnOps: config.maxTxnOps,
-    historyIndex: config.historyIndex,
-    dataFormat: config.dataFormat,
     stepSize: world.simulation?.stepSize,
     sha256: () => world.secrets.sha256(),
     quotaBytes: config.quotaBytes,

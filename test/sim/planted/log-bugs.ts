@@ -1,4 +1,4 @@
-// Bugs planted in the log of data format 4.
+// Bugs planted in the value log.
 import { crashes, damagedFiles, tornFiles } from "../store/corners.ts";
 import type { PlantedBug } from "./planted-bug.ts";
 

@@ -340,8 +340,6 @@ function configOf(context: SimContext, { name, joins, peerUrl, isReplica, takesO
       ["--heartbeat-interval", String(options.heartbeatMs)],
       ["--election-timeout", String(options.electionMs)],
       ["--snapshot-count", String(options.snapshotCount)],
-      // Snapshots and state hashes must agree between the formats.
-      name.endsWith("3") ? ["--data-format", options.seed % 2 === 1 ? "2" : "3"] : [],
       ["--experimental-watch-progress-notify-interval", "1s"],
       ["--event-log-servers", "nats://bus:4222"],
       ["--initial-cluster-state", joins === undefined ? "new" : "existing"],

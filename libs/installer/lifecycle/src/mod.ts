@@ -37,6 +37,7 @@ export {
   disabledPartsOf,
   type ClusterSettings,
   type ExtraArgs,
+  withoutRemovedFlags,
   hasStoreMember,
   type MachineRole,
   type MachineSettings,

@@ -42,6 +42,19 @@ export type ClusterSettings = {
 /** Flag values by process and flag name, as `--extra-args` gives them. */
 export type ExtraArgs = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
+/** Flags of the store that releases up to 0.8.0 had, and that their settings can have. They would stop a member. */
+const removedStoreFlags = ["data-format", "history-index"];
+
+/** Call it for settings that an earlier release may have stored. */
+export function withoutRemovedFlags<Settings extends { readonly extraArgs?: ExtraArgs | undefined }>(
+  settings: Settings,
+): Settings {
+  const { store = {}, ...others } = settings.extraArgs ?? {};
+  const kept = Object.entries(store).filter(([flag]) => !removedStoreFlags.includes(flag));
+  if (kept.length === Object.keys(store).length) return settings;
+  return { ...settings, extraArgs: kept.length === 0 ? others : { ...others, store: Object.fromEntries(kept) } };
+}
+
 /** `store`: a store-only machine. It runs one store member, and has no Node. */
 export type MachineRole = "control-plane" | "worker" | "store";
 

@@ -5,6 +5,7 @@ import { dirname } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
 import { changedHistory } from "@keelson/components/history";
 import { changedExtraArgs } from "@keelson/components/internal";
+import { withoutRemovedFlags } from "@keelson/lifecycle";
 import { hasKubelets, kubeletsMax } from "./node-processes.ts";
 import { type ClusterOptions, historySettingsOf, type UpRequest } from "./options.ts";
 import { writeWhole } from "@keelson/adapters/whole-file";
@@ -105,7 +106,8 @@ const mutableFlags: Readonly<Record<string, keyof ClusterOptions>> = {
 
 export function loadIdentity(file: string): ClusterIdentity {
   try {
-    return JSON.parse(readFileSync(file, "utf8")) as ClusterIdentity;
+    const identity = JSON.parse(readFileSync(file, "utf8")) as ClusterIdentity;
+    return { ...identity, options: withoutRemovedFlags(identity.options) };
   } catch (error) {
     throw new AppError("local.bad-data-dir", `cannot read ${file}: ${messageOf(error)}`, { cause: error });
   }

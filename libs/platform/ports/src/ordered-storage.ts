@@ -87,8 +87,7 @@ export interface TablesSnapshot {
 }
 
 export interface OrderedStorage {
-  /** Absent where there are only tables. */
-  readonly files?: StorageFiles;
+  readonly files: StorageFiles;
   /** A named table, created when missing. Keys are at most 1,900 bytes (lmdb's limit); longer keys are the caller's to map. */
   table(name: string): OrderedTable;
   /**

@@ -6,7 +6,6 @@ import type { Init, LogIndex, Revision, Term } from "@keelson/base";
 import type { FlushTime, RpcStatusCode } from "@keelson/ports";
 import type {
   Erasure,
-  HistoryIndexKind,
   RangeResult,
   RangeSlice,
   RevisionRecord,
@@ -15,7 +14,6 @@ import type {
   StorageSizes,
   StoredRevision,
 } from "@keelson/mvcc";
-import type { DataFormat, FormatConverter } from "@keelson/mvcc/internal";
 import type { authpb, etcdserverpb, storepb } from "@keelson/wire";
 import type { StateCopies } from "./copy/state-copies.ts";
 import type { DatabaseLoader } from "./database/database-loader.ts";
@@ -285,18 +283,7 @@ export interface StoreState {
   /** Overwrites a key's past values in steps. Batches may be applied between steps; loading a snapshot ends them. */
   erase(erasure: Erasure): Iterable<void>;
 
-  /** The kind of history index. It is local to this member and survives loading a snapshot. */
-  readonly historyIndex: HistoryIndexKind;
-  /** Converts the index in steps. The caller flushes after each step and applies nothing until the last. */
-  reindex(kind: HistoryIndexKind): Iterable<void>;
-  readonly dataFormat: DataFormat;
-  readonly converter: FormatConverter;
   readonly logMaintenance: LogMaintenance;
-  /**
-   * Converts the tables in steps, between which the caller flushes. Nothing else may change the state until the last
-   * one. After an interruption the state is whole, and can be converted again.
-   */
-  convert(format: DataFormat): Iterable<void>;
   /** True while compacted rows, or those of a large delete, wait for `sweep`. */
   readonly sweepPending: boolean;
 

@@ -15,22 +15,17 @@ import { clearState, type LoadTarget, type StateInstance } from "./state-instanc
 
 type Phase = "head" | "rows" | "ended" | "over";
 
-export interface DumpLoadOptions extends LoadOptions {
-  /** Where the dump's revisions begin, if not at its compacted revision. */
-  readonly firstRevision?: number;
-}
-
 export class DumpLoader implements StateLoader {
   readonly #target: LoadTarget;
   readonly #state: StateInstance;
-  readonly #options: DumpLoadOptions;
+  readonly #options: LoadOptions;
   #phase: Phase = "head";
   readonly #frames: DumpFrames;
   #currentCount = 0;
   #revisionCount = 0;
   #meta: storepb.MetaRow | undefined;
 
-  constructor(target: LoadTarget, state: StateInstance, options: DumpLoadOptions) {
+  constructor(target: LoadTarget, state: StateInstance, options: LoadOptions) {
     this.#target = target;
     this.#state = state;
     this.#options = options;
@@ -46,9 +41,9 @@ export class DumpLoader implements StateLoader {
     const meta = this.#meta;
     if (this.#phase !== "ended" || meta === undefined || !this.#frames.complete) throw badDump("it is incomplete");
     this.#phase = "over";
-    const { rebirth, firstRevision } = this.#options;
+    const { rebirth } = this.#options;
     this.#target.install(() => {
-      if (rebirth === undefined) return this.#state.store.load(meta, firstRevision);
+      if (rebirth === undefined) return this.#state.store.load(meta);
       // The dump's settings were loaded as rows, so the state's own `LineageStore` has not seen them.
       const lineage = new LineageStore(this.#state.store.tables).get();
       beginHistory(this.#state, { lineage, meta, timelineEnds: [] }, rebirth);

@@ -24,8 +24,8 @@ export const framePrefixBytes = 8;
 /** The tag of DumpPart.events, the only field of a part with revisions. */
 export const eventsTag = 0x1a;
 
-/** Dumps the state as it is now. The loader must be told a `firstRevision` other than the default. */
-export function dumpState(state: StateInstance, firstRevision = Math.max(state.store.compactedRevision, 0)): StateDump {
+/** Dumps the state as it is now. */
+export function dumpState(state: StateInstance): StateDump {
   const meta = state.store.meta();
   const head: storepb.DumpHead = {
     formatVersion: dumpFormatVersion,
@@ -37,7 +37,7 @@ export function dumpState(state: StateInstance, firstRevision = Math.max(state.s
       .filter((row) => !isSessionRow(row))
       .concat(state.sessions.rows()),
   };
-  const chunks = chunksOf(head, state.store.viewAt(meta.revision), firstRevision);
+  const chunks = chunksOf(head, state.store.viewAt(meta.revision), Math.max(meta.compactedRevision, 0));
   return { ...positionOf(meta), chunks: heldChunks(state, chunks, state.store.hold()) };
 }
 

@@ -33,8 +33,11 @@ export const windowKeyBytes = 96 * 1024 * 1024;
 /** Bytes of imported revisions that are buffered in memory before they are stored. */
 export const importUnsettledBytes = 8 * 1024 * 1024;
 
-/** Bytes that one step of a conversion to another data format copies. */
-export const convertStepBytes = 8 * 1024 * 1024;
+/** The most that a database grows by its conversion to data format 4. Only tiny values make it grow at all. */
+export const conversionGrowthMax = 1.25;
+
+/** A conversion is given up with less free disk space, while it can still commit its own removal. */
+export const conversionSpareBytes = 32 * 1024 * 1024;
 
 /** A store's lineage names this many of the stores that it was restored from. */
 export const ancestorsMax = 100;

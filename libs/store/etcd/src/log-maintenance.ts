@@ -1,12 +1,12 @@
-// The background work on the log of data format 4, as a member's loops see it. In earlier formats there is none.
+// The background work on the value log, and what else keeps erased values off the disk, as a member's loops see it.
 import { text, utf8 } from "@keelson/base";
 import type { MvccStore, Steps } from "@keelson/mvcc";
 import type { OrderedTable } from "@keelson/ports";
 
 /** This row holds `walPurgedRevision`. The root table is the member's own, so no snapshot changes it. */
 const walPurgedKey = utf8("wal-purged");
-/** Like that row, for the erasures whose values are in no free page of the tables. */
-const tablesPurgedKey = utf8("tables-purged");
+/** This row exists from a conversion to data format 4 until the next defragmentation. */
+export const convertedKey = utf8("converted");
 
 /** The state machine's current store, which a snapshot may replace, and its way to write. */
 export interface MaintainedState {
@@ -27,7 +27,7 @@ export class LogMaintenance {
     return this.#state.store().reclaimer.isPurging;
   }
 
-  /** The WAL has no value of the erasures up to this revision. This holds in every format. */
+  /** The WAL has no value of the erasures up to this revision. */
   get walPurgedRevision(): number {
     const row = this.#state.root().get(walPurgedKey);
     return row === undefined ? 0 : Number(text(row));
@@ -37,15 +37,13 @@ export class LogMaintenance {
     this.#state.write(() => this.#state.root().put(walPurgedKey, utf8(String(revision))));
   }
 
-  /** No free page of the tables has a value of the erasures up to this revision. */
-  get tablesPurgedRevision(): number {
-    if (this.#state.store().valueLog.hasAllValues) return Infinity;
-    const row = this.#state.root().get(tablesPurgedKey);
-    return row === undefined ? 0 : Number(text(row));
+  /** True while the free pages of the database may have values of an old format, which no erasure reaches. */
+  get hasValuesInFreePages(): boolean {
+    return this.#state.root().get(convertedKey) !== undefined;
   }
 
-  tablesPurged(revision: number): void {
-    this.#state.write(() => this.#state.root().put(tablesPurgedKey, utf8(String(revision))));
+  defragmented(): void {
+    this.#state.write(() => this.#state.root().delete(convertedKey));
   }
 
   /** Does one step of rewriting files. Returns false if there was nothing to do, or the disk has no room for it. */

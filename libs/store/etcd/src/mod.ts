@@ -49,11 +49,12 @@ export {
 } from "./request-checks.ts";
 export type { DatabaseLoader } from "./database/database-loader.ts";
 export { type DatabaseStatus, readDatabaseStatus } from "./database/database-status.ts";
-export type { DataFormat } from "@keelson/mvcc/internal";
+export { dataFormat } from "@keelson/mvcc/internal";
+export { noRoomToConvert, roomToConvert, storedFormat } from "./conversion.ts";
 export { badDump, DumpFrames } from "./dump-frames.ts";
 export { restoredPosition } from "./new-history.ts";
 export { isSnapshotBlock, snapshotBlockBytes, snapshotDigestBytes } from "./snapshot-file.ts";
-export { createStoreState, openStoreState } from "./store-state.ts";
+export { createStoreState, openStoreState, type StoreStateOptions } from "./store-state.ts";
 export { isReadOnlyTxn, isSerializableTxn } from "./txn.ts";
 export {
   encodeEvents,

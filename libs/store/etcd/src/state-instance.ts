@@ -1,9 +1,7 @@
 // One complete state: the MVCC, lease, alarm, auth, downgrade, lineage and session stores on one set of tables. The state machine owns
 // the current one, and a loader fills a second one beside it.
-import type { AppError } from "@keelson/base";
 import type { OrderedStorage } from "@keelson/ports";
-import { clearTables, type Generation, MvccStore, openTables, type StepSize } from "@keelson/mvcc";
-import type { TableLayout } from "@keelson/mvcc/internal";
+import { clearTables, type Generation, MvccStore, type MvccStoreOptions, openTables } from "@keelson/mvcc";
 import { AlarmStore } from "./alarm-store.ts";
 import { AuthStore } from "./auth-store.ts";
 import { ReceivedFiles } from "./copy/received-files.ts";
@@ -23,12 +21,6 @@ export interface StateInstance {
   isReplaced: boolean;
 }
 
-/** The layout applies only to empty tables. */
-export interface StateOptions extends Partial<TableLayout> {
-  readonly stepSize: StepSize | undefined;
-  readonly onDamage?: ((error: AppError) => void) | undefined;
-}
-
 /** The generation that a loader fills. Nothing in it is visible before `install`. */
 export interface LoadTarget {
   readonly storage: OrderedStorage;
@@ -37,9 +29,8 @@ export interface LoadTarget {
   readonly install: (complete: () => void) => void;
 }
 
-export function openState(storage: OrderedStorage, generation: Generation, options: StateOptions): StateInstance {
-  const { historyIndex, valueLayout, stepSize, onDamage } = options;
-  const store = new MvccStore(storage, generation, historyIndex, valueLayout, stepSize, onDamage);
+export function openState(storage: OrderedStorage, generation: Generation, options: MvccStoreOptions): StateInstance {
+  const store = new MvccStore(storage, generation, options);
   const { tables } = store;
   return {
     generation,
@@ -64,10 +55,9 @@ export function clearState(storage: OrderedStorage, generation: Generation): voi
 /** Removes what a crash has left beside the state: files that it does not know, and a generation that was being loaded. */
 export function removeLeftovers(storage: OrderedStorage, { generation, store }: StateInstance): void {
   const { files } = store.tables;
-  if (files === undefined) return;
   const stray = store.valueLog.strayFiles();
   if (stray.length > 0) storage.write(() => stray.forEach((name) => files.remove(name)));
-  if (storage.files?.list().length !== files.list().length)
+  if (storage.files.list().length !== files.list().length)
     storage.write(() => new ReceivedFiles(storage, otherGeneration(generation)).clearAllElse());
 }
 

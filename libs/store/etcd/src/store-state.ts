@@ -18,7 +18,6 @@ import {
   currentGeneration,
   type Erasure,
   type Generation,
-  type HistoryIndexKind,
   type RangeSlice,
   rangeSlices,
   type RevisionRecord,
@@ -29,7 +28,6 @@ import {
   type StorageSizes,
   type StoredRevision,
 } from "@keelson/mvcc";
-import { type DataFormat, FormatConverter, type TableLayout } from "@keelson/mvcc/internal";
 import type { etcdserverpb, storepb } from "@keelson/wire";
 import type {
   ApplyResult,
@@ -47,6 +45,7 @@ import type {
   StateLoader,
   StoreState,
 } from "./contract.ts";
+import { convertState } from "./conversion.ts";
 import { StateCopies } from "./copy/state-copies.ts";
 import { DatabaseLoader } from "./database/database-loader.ts";
 import { databaseOf } from "./database/write-database.ts";
@@ -57,8 +56,7 @@ import { EntryApplier } from "./entry-applier.ts";
 import { ok, refused } from "./errors.ts";
 import { hashSteps } from "./hash-kv.ts";
 import { heldSteps } from "./held-reads.ts";
-import { convertStepBytes } from "./limits.ts";
-import { LogMaintenance, type MaintainedState } from "./log-maintenance.ts";
+import { LogMaintenance } from "./log-maintenance.ts";
 import { Pin, readTxnSteps } from "./pinned-revision.ts";
 import { answerRange, queryOf, revisionError } from "./range-request.ts";
 import type { SessionView } from "./sessions/session-table.ts";
@@ -86,8 +84,9 @@ export function createStoreState(options: StoreStateOptions): StoreState {
   return runAtOnce(openStoreState(options));
 }
 
-/** `createStoreState` in steps. It takes several if it must undo a large entry that a restart interrupted. */
+/** `createStoreState` in steps. It takes several to convert an old format, or to undo an interrupted entry. */
 export function* openStoreState(options: StoreStateOptions): Steps<StoreState> {
+  yield* convertState(options.storage, options.stepSize);
   const state = new StateMachine(options);
   yield* state.undoInterrupted();
   return state;
@@ -96,13 +95,11 @@ export function* openStoreState(options: StoreStateOptions): Steps<StoreState> {
 class StateMachine implements StoreState, DeferredChanges {
   readonly #storage: OrderedStorage;
   readonly #onDamage: StoreStateOptions["onDamage"];
-  readonly #access: MaintainedState = {
+  readonly logMaintenance = new LogMaintenance({
     store: () => this.#state.store,
     root: () => this.#storage.table("root"),
     write: (body) => this.#write(body),
-  };
-  readonly logMaintenance = new LogMaintenance(this.#access);
-  readonly converter = new FormatConverter({ ...this.#access, copyTo: (layout) => this.#copyTo(layout) });
+  });
   readonly copies: StateCopies;
   #state: StateInstance;
   #applier: EntryApplier;
@@ -118,8 +115,8 @@ class StateMachine implements StoreState, DeferredChanges {
     storage.defer(this);
     this.#state = openState(storage, currentGeneration(storage), { stepSize, onDamage });
     removeLeftovers(storage, this.#state);
-    // A conversion to an earlier format may have been interrupted.
-    if (this.converter.hasValuesInFreePages) clearState(storage, otherGeneration(this.#state.generation));
+    // A conversion by release 0.8.0 may have been interrupted, and left values in the other generation.
+    if (this.logMaintenance.hasValuesInFreePages) clearState(storage, otherGeneration(this.#state.generation));
     this.#applier = new EntryApplier(this.#state, this.#mustPause);
   }
 
@@ -297,41 +294,6 @@ class StateMachine implements StoreState, DeferredChanges {
     while (!state.isReplaced && this.#write(() => steps.next().done !== true)) yield;
   }
 
-  get historyIndex(): HistoryIndexKind {
-    return this.#state.store.historyIndex;
-  }
-
-  reindex(kind: HistoryIndexKind): Generator<void, void> {
-    return this.convert(this.converter.formatWithIndex(kind));
-  }
-
-  get dataFormat(): DataFormat {
-    return this.converter.format;
-  }
-
-  convert(format: DataFormat): Generator<void, void> {
-    return this.converter.convert(format);
-  }
-
-  /** Loads a dump of the state into the other generation, so that an interruption leaves the current one as it is. */
-  *#copyTo(layout: TableLayout): Generator<void, void> {
-    const firstRevision = this.#state.store.meta().sweptRevision;
-    const loader = new DumpLoader(this.#loadTarget(), this.#createSibling(layout), { firstRevision });
-    try {
-      let bytes = 0;
-      for (const chunk of dumpState(this.#state, firstRevision).chunks) {
-        loader.push(chunk);
-        bytes += chunk.length;
-        if (bytes < convertStepBytes) continue;
-        bytes = 0;
-        yield;
-      }
-      loader.finish();
-    } finally {
-      loader.abort(); // does nothing after `finish`
-    }
-  }
-
   dump(): StateDump {
     return dumpState(this.#state);
   }
@@ -349,11 +311,11 @@ class StateMachine implements StoreState, DeferredChanges {
   }
 
   /** Creates an empty state beside the current one. */
-  #createSibling({ historyIndex, valueLayout }: TableLayout = this.#state.store): StateInstance {
+  #createSibling(): StateInstance {
     this.copies.releaseAll();
     const generation = otherGeneration(this.#state.generation);
     clearState(this.#storage, generation);
-    return openState(this.#storage, generation, { historyIndex, valueLayout, stepSize: this.stepSize });
+    return openState(this.#storage, generation, { stepSize: this.stepSize });
   }
 
   #loadTarget(): LoadTarget {

@@ -170,12 +170,6 @@ test("a copy from within a large entry has the state before it", async () => {
   expect(receiver.state.stateHash).toBe(sender.state.stateHash);
 });
 
-test("a member of an earlier format neither gets nor sends a copy", () => {
-  const { copies } = new Harness().state;
-  const earlier = new Harness().state;
-  Array.from(earlier.convert(3));
-  expect([copies.read(earlier.copies.request()), earlier.copies.read(copies.request())]).toEqual([
-    undefined,
-    undefined,
-  ]);
+test("a member that asks for nothing, as one of data format 3 does, gets no copy", () => {
+  expect(new Harness().state.copies.read(new Uint8Array(0))).toBeUndefined();
 });

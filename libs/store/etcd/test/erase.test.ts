@@ -55,7 +55,6 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])(
   "a prefix loses exactly the versions that were replaced (seed %d)",
   async (seed) => {
     const [harness, prng] = [new Harness(), createPrng(`erase a prefix ${seed}`)];
-    for (const _ of harness.state.convert(([4, 3, 2, 1] as const)[seed % 4] ?? 4));
     const names = ["/a", "/a0", ...Array.from({ length: 30 }, (_, i) => `/a/${i}`), "/a/", "/b/0"];
     const current = new Map<string, string>();
     const written = new Map<string, string>();

@@ -25,7 +25,7 @@ test.each([50, 150, 199])("a sweep that a restart interrupts after %i rows is fi
 });
 
 test("a revision of more than 4 GiB is loaded as it arrives, although its lengths have only 32 bits", () => {
-  const harness = afterDelete(6, 1_000_000);
+  const harness = afterDelete(7, 1_000_000);
   harness.apply({ compaction: { revision: harness.state.revision } });
   const chunks = [...harness.state.dump().chunks];
   const at = chunks.findIndex((chunk) => chunk[framePrefixBytes] === eventsTag);
@@ -35,13 +35,12 @@ test("a revision of more than 4 GiB is loaded as it arrives, although its length
   putVarint(frameHead, framePrefixBytes + 1, 2 ** 32 + 100);
   new DataView(frameHead.buffer).setUint32(0, 106);
   const recordStart = framePrefixBytes + 1 + lengthOfVarint(6_000_000);
-  const records = concatBytes(chunks.slice(at)).slice(recordStart, recordStart + 2_100_000);
+  const records = concatBytes(chunks.slice(at)).slice(recordStart, recordStart + 5_100_000);
   new DataView(records.buffer).setUint32(0, 100, true);
 
   const { state } = new Harness();
-  for (const _ of state.convert(3)); // its size shows each value at once
   const loader = state.beginLoad();
   for (const byte of concatBytes([...chunks.slice(0, at), frameHead])) loader.push(Uint8Array.of(byte));
   for (let from = 0; from < records.length; from += 30_000) loader.push(records.subarray(from, from + 30_000));
-  expect(state.sizes().usedBytes).toBeGreaterThan(2_000_000);
+  expect(state.sizes().usedBytes).toBeGreaterThan(4_000_000); // a file of the value log is full
 });

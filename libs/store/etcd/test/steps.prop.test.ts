@@ -20,13 +20,13 @@ import { measureEventsInSteps } from "../src/watch-events.ts";
 import { Harness, key, rangeRequest } from "./harness.ts";
 
 const seedsMin = 8;
-/** Further histories run until every case is reached. A moved value takes format 3 and small steps: about one history in seven. */
+/** Further histories run until every case is reached. */
 const seedsMax = 64;
 const entriesPerSeed = 70;
 const leaseIds = [1n, 2n, 3n];
 const everything = { key: key("\0"), rangeEnd: key("\0") };
 
-const cases = ["pause", "crash", "marked format", "moved value", "dump", "large", "foreseen", "omitted"] as const;
+const cases = ["pause", "crash", "undone", "dump", "large", "foreseen", "omitted"] as const;
 const reached = new Map<string, number>();
 const reach = (name: (typeof cases)[number]): void => void reached.set(name, (reached.get(name) ?? 0) + 1);
 
@@ -48,7 +48,6 @@ class Twins {
     this.#prng = createPrng(`steps-${seed}`);
     this.#stepSize = { rows: this.#prng.pick([1, 2, 5, 40]), bytes: this.#prng.pick([20, 200, 5_000]) };
     this.#stepped = this.#open(this.#storage);
-    if (seed % 4 === 0 || seed === 1) runAtOnce(this.#stepped.convert(seed === 4 ? 2 : 3) as Generator<void, void>);
   }
 
   async run(): Promise<void> {
@@ -98,7 +97,7 @@ class Twins {
   async #crash(): Promise<void> {
     reach("crash");
     await this.#storage.flush();
-    if (this.#isMarkedUnfinished()) reach("marked format");
+    if (this.#storage.table("a.meta").get(Uint8Array.of(2, 0, 0, 0, 0)) !== undefined) reach("undone");
     this.#storage.crash(this.#prng.fork("crash"));
     this.#stepped = this.#open(this.#storage);
     this.#compare(this.#stepped);
@@ -108,7 +107,7 @@ class Twins {
   #compareAfterDump(): void {
     reach("dump");
     const bytes = concatBytes([...this.#stepped.dump().chunks]);
-    // The second one collects each part whole, as earlier releases do.
+    // The second one collects each part whole.
     for (const other of [this.#open(new MemoryStorage()), createStoreState({ storage: new MemoryStorage() })]) {
       const loader = other.beginLoad();
       const size = this.#prng.pick([7, 100, 10_000]);
@@ -129,8 +128,6 @@ class Twins {
     this.#compareLeaseKeys(this.#stepped);
     if (large === undefined || record === undefined) return;
     reach("large");
-    if ([...large.events()].some(({ previous }) => previous && large.whole(previous).length === previous.length + 100))
-      reach("moved value");
     const { key: from, rangeEnd } = spanOf(this.#prng);
     const selection = { range: keyRange(from, rangeEnd), puts: true, deletes: true, prevKv: true };
     deepEqual([...selectEventsInSteps(large, selection, this.#stepSize)].flat(), selectEvents(record, selection));
@@ -156,7 +153,7 @@ class Twins {
     deepEqual(state.sizes().keys, this.#whole.state.sizes().keys);
   }
 
-  /** After everything is deleted and compacted, no row of a crash or of a moved value remains. */
+  /** After everything is deleted and compacted, no row of a crash remains. */
   async #checkNothingIsLeft(): Promise<void> {
     const state = this.#stepped;
     const last = { put: { key: key("last") } };
@@ -171,14 +168,9 @@ class Twins {
     const rows = (name: string) =>
       ["a", "b"].flatMap((generation) => [...this.#storage.table(`${generation}.${name}`).range(key(""), undefined)]);
     deepEqual(["values", "graves", "history", "lease-keys"].flatMap(rows), []);
-    // Format 4 also has its counters, and one file with the last record.
-    deepEqual(rows("meta").length, state.dataFormat === 4 ? 4 : 2);
+    // The format, the metadata, the log's counters, and one file with the last record.
+    deepEqual(rows("meta").length, 4);
     deepEqual(this.#storage.files.bytes < 60, true);
-    deepEqual(this.#isMarkedUnfinished(), false);
-  }
-
-  #isMarkedUnfinished(): boolean {
-    return ["a.meta", "b.meta"].some((name) => this.#storage.table(name).get(Uint8Array.of(0))?.[0] === 5);
   }
 }
 

@@ -12,7 +12,11 @@ export interface Change {
 }
 
 /** The stored segments that hold the readable revisions `from` to `to`. Iteration may continue across later writes. */
-export function* storedSegmentsBetween(log: RevisionLog, from: number, to: number): Generator<Segment, void> {
+export function* storedSegmentsBetween(
+  log: Pick<RevisionLog, "segmentFrom">,
+  from: number,
+  to: number,
+): Generator<Segment, void> {
   for (let next = from; next <= to;) {
     const segment = log.segmentFrom(next);
     if (segment === undefined || segment.first > to) return;

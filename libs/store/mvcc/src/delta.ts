@@ -5,14 +5,10 @@ import { allocateBytes, assert, putVarint, readVarint } from "@keelson/base";
 import { keySpan } from "./key-value-bytes.ts";
 
 /** The shortest run worth copying. */
-export const matchBytesMin = 8;
-/** The most that the numbers of one literal and one copy take. */
-const numbersBytesMax = 12;
+const matchBytesMin = 8;
 
-/** The longest difference. */
-export const deltaBytesMax = 1024;
-/** Each difference is encoded here, so the next one overwrites it. */
-export const scratch = new Uint8Array(deltaBytesMax + numbersBytesMax);
+/** Each difference is encoded here, so the next one overwrites it. It holds only the fields that follow the key. */
+const scratch = new Uint8Array(128);
 
 /** The difference between two references of one key: it copies the key. Undefined if that is too short to pay. */
 export function encodeKeyDelta(base: Uint8Array, target: Uint8Array): Uint8Array | undefined {
@@ -23,7 +19,7 @@ export function encodeKeyDelta(base: Uint8Array, target: Uint8Array): Uint8Array
   return scratch.subarray(0, putLiteral(afterCopy, target, keyEnd, target.length));
 }
 
-export function putLiteral(at: number, target: Uint8Array, from: number, to: number): number {
+function putLiteral(at: number, target: Uint8Array, from: number, to: number): number {
   let used = putVarint(scratch, at, to - from);
   for (let i = from; i < to; i++) scratch[used++] = target[i] as number;
   return used;

@@ -1,14 +1,12 @@
 // Overwrites the past values of one key, or of all keys below a prefix. Their lengths, revisions and state hashes stay as they are, so nothing that
 // refers to them changes, and erasing twice is harmless.
-import { compareBytes, equalBytes, keyAfter, prefixEnd } from "@keelson/base";
-import { erasedValue, erasesPrefix, mvccpb } from "@keelson/wire";
-import { GrowingBytes } from "./growing-bytes.ts";
+import { compareBytes, keyAfter, prefixEnd } from "@keelson/base";
+import { erasesPrefix } from "@keelson/wire";
 import { storedAt } from "./history.ts";
 import { modRevisionOf, valueSpan } from "./key-value-bytes.ts";
 import { eraseStepBytes } from "./limits.ts";
-import { appendRecord } from "./rewrite-record.ts";
 import { decodeU64, historyKey } from "./row-keys.ts";
-import { parseSegment, recordsBetween } from "./segment.ts";
+import { eventCountAt, EventCursor, recordHeadBytes, type Segment } from "./segment.ts";
 import { StepMeter } from "./steps.ts";
 import type { StoreParts } from "./store-parts.ts";
 
@@ -20,7 +18,7 @@ export interface Erasure {
   readonly replacement: Uint8Array;
 }
 
-/** Each step rewrites one segment or some large values, inside a write. Transactions and sweeps may run between steps. */
+/** Each step searches one segment or erases some values, inside a write. Transactions and sweeps may run between steps. */
 export function* eraseSteps(parts: StoreParts, erasure: Erasure): Generator<void, void> {
   if (!erasesPrefix(erasure.key)) return yield* eraseKey(parts, erasure);
   const end = prefixEnd(erasure.key);
@@ -58,23 +56,12 @@ function* eraseKey({ tables, log, counts }: StoreParts, erasure: Erasure): Gener
     if (segment === undefined || segment.first > next || visited.has(segment.first)) continue;
     visited.add(segment.first);
     const references = new Map<number, Uint8Array>();
-    let changes = 0;
-    const replace = (kv: Uint8Array): Uint8Array => {
+    for (const kv of keyValuesOf(segment, key)) {
       const changed = modRevisionOf(kv);
-      if (changed >= keptFrom) return kv;
+      if (changed >= keptFrom) continue;
       pending.push(changed);
-      if (valueSpan(kv).isReference) {
-        references.set(changed, kv);
-        return kv;
-      }
-      const after = erased(kv, replacement);
-      if (!equalBytes(after, kv)) changes++;
-      return after;
-    };
-    const copy = new GrowingBytes();
-    for (const record of recordsBetween(segment, 0, Infinity))
-      appendRecord(copy, record, { replace, onlyKey: key, values: log.values });
-    if (changes > 0) log.replace(parseSegment(copy.view()));
+      if (valueSpan(kv).isReference) references.set(changed, kv);
+    }
     yield;
     const meter = new StepMeter({ rows: Infinity, bytes: eraseStepBytes });
     for (const reference of references.values()) {
@@ -84,10 +71,14 @@ function* eraseKey({ tables, log, counts }: StoreParts, erasure: Erasure): Gener
   }
 }
 
-/** A copy of the key-value, with a value of the same length that holds only the replacement and spaces. */
-function erased(kv: Uint8Array, replacement: Uint8Array): Uint8Array {
-  const copy = new Uint8Array(kv);
-  const { value } = mvccpb.KeyValue.decode(copy);
-  value.set(erasedValue(value.length, replacement));
-  return copy;
+/** The new and the previous key-value of each event on the key, as stored. */
+function* keyValuesOf({ bytes, offsets }: Segment, key: Uint8Array): Generator<Uint8Array, void> {
+  for (const offset of offsets) {
+    const cursor = new EventCursor(bytes, offset + recordHeadBytes);
+    for (let left = eventCountAt(bytes, offset); left > 0; left--) {
+      if (!cursor.advance().isOn(key)) continue;
+      const { kv, previous } = cursor;
+      yield* previous === undefined ? [kv] : [kv, previous];
+    }
+  }
 }

@@ -10,42 +10,36 @@ import { versionsPerHistoryRow } from "./limits.ts";
 import { decodeU64, encodeU64, historyKey } from "./row-keys.ts";
 import type { Tables } from "./tables.ts";
 
-/** Only data format 1 has a full index. */
-export type HistoryIndexKind = "sparse" | "full";
-
-/** A deletion's revision, and the first revision of its segment. */
-export type DeletionPlace = { readonly revision: number; readonly first: number };
-
 /** A row with a value, because some storages cannot tell an empty value from none. */
-export const present = new Uint8Array([1]);
+const present = new Uint8Array([1]);
 
-export function isIndexed(version: number): boolean {
+function isIndexed(version: number): boolean {
   return version % versionsPerHistoryRow === 0;
 }
 
 export class HistoryIndex {
-  protected readonly tables: Tables;
+  readonly #tables: Tables;
   /** The value of the last tombstone, which all of a revision's share. */
   #tombstone = encodeU64(0);
 
   constructor(tables: Tables) {
-    this.tables = tables;
+    this.#tables = tables;
   }
 
   /** Indexes a put of this version, in the segment that begins at `first`. */
   add(key: Uint8Array, version: number, first: number): void {
-    if (isIndexed(version)) this.tables.history.put(historyKey(key, first), present);
+    if (isIndexed(version)) this.#tables.history.put(historyKey(key, first), present);
   }
 
   /** Gives a deleted key its tombstone. */
-  addDeletion(key: Uint8Array, { revision }: DeletionPlace): void {
+  addDeletion(key: Uint8Array, revision: number): void {
     if (decodeU64(this.#tombstone) !== revision) this.#tombstone = encodeU64(revision);
-    this.tables.graves.put(key, this.#tombstone);
+    this.#tables.graves.put(key, this.#tombstone);
   }
 
   /** Removes the tombstone of a key that is created, if it has one. */
   addCreation(key: Uint8Array): void {
-    const { graves, history } = this.tables;
+    const { graves, history } = this.#tables;
     const tombstone = graves.get(key);
     if (tombstone === undefined) return;
     graves.delete(key);
@@ -54,7 +48,7 @@ export class HistoryIndex {
 
   /** Reverts `addCreation` for a put of this revision. */
   undoCreation(key: Uint8Array, revision: number): void {
-    const { graves, history } = this.tables;
+    const { graves, history } = this.#tables;
     // The key's last change before the put was a deletion, so if it has any row, the last is that deletion's.
     const [row] = history.range(historyKey(key, 0), historyKey(key, revision + 1), { reverse: true, limit: 1 });
     if (row === undefined) return;
@@ -64,12 +58,12 @@ export class HistoryIndex {
 
   /** Removes the row that a swept put may have. */
   remove(kv: Uint8Array, first: number): void {
-    if (isIndexed(versionOf(kv))) this.tables.history.delete(historyKey(keyOf(kv), first));
+    if (isIndexed(versionOf(kv))) this.#tables.history.delete(historyKey(keyOf(kv), first));
   }
 
   /** Removes the rows of a swept deletion, but keeps the tombstone of a later one. */
-  removeDeletion(key: Uint8Array, { revision }: DeletionPlace): void {
-    const { graves, history } = this.tables;
+  removeDeletion(key: Uint8Array, revision: number): void {
+    const { graves, history } = this.#tables;
     const tombstone = graves.get(key);
     if (tombstone !== undefined && decodeU64(tombstone) === revision) graves.delete(key);
     else history.delete(historyKey(key, revision));

@@ -1,9 +1,9 @@
 // Names that only Keelson's own packages use. No release promises them.
 export { ArrivingBytes } from "./arriving-bytes.ts";
-export { type Conversion, type DataFormat, FormatConverter, hasHistoryIndex, type TableLayout } from "./data-format.ts";
+export { dataFormat, readFormat } from "./data-format.ts";
 export { GrowingBytes } from "./growing-bytes.ts";
-export { listedFileBytes } from "./log/entry-log.ts";
-export type { FilesToCopy } from "./layout.ts";
+export { type FilesToCopy, listedFileBytes } from "./log/entry-log.ts";
+export { OldTables } from "./old-tables.ts";
 export { FileCopy } from "./log/file-copy.ts";
 export { valueSpan } from "./key-value-bytes.ts";
 export { KeySorter } from "./key-sorter.ts";

@@ -41,7 +41,7 @@ test("a key-value has the generated encoder's bytes, and its parts are found in 
       expect([createRevisionOf(bytes), versionOf(bytes)]).toEqual([kv.createRevision, kv.version]);
       expect([valueSpan(bytes).length, leaseOf(bytes)]).toEqual([kv.value.length, kv.lease]);
       const { createRevision, version, lease, value } = kv;
-      for (const stored of value.length === 0 ? [bytes] : [bytes, referenceTo(bytes), referenceTo(bytes, 300)])
+      for (const stored of value.length === 0 ? [bytes] : [bytes, referenceTo(bytes, 1), referenceTo(bytes, 300)])
         expect(summaryOf(stored)).toEqual({ stored, createRevision, version, lease, valueLength: value.length });
       const bare = mvccpb.KeyValue.decode(withoutValue(bytes));
       expect(bare).toEqual({ ...kv, value: new Uint8Array(0), lease: 0n });

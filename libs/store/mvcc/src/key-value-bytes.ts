@@ -2,9 +2,9 @@
 // and reads single fields without decoding it. Fields are in tag order, so
 // key, create revision, mod revision and version come before value and lease.
 //
-// A reference is a key-value whose value is stored apart (value-store.ts). It has `tagReference` in place of the value's
-// tag and lacks the value's bytes, or it has `tagLogged` and the varint ID of a log entry in their place. The functions
-// here read all forms. The generated decoder rejects a reference.
+// A reference is a key-value whose value is in the value log. It has `tagLogged` in place of the value's tag, and the varint
+// ID of a log entry in place of the value's bytes. One of data format 3 has `tagReference` and no ID (old-tables.ts). The
+// functions here read all forms. The generated decoder rejects a reference.
 import { allocateBytes, assert, crc32c, lengthOfVarint, putVarint, readVarint } from "@keelson/base";
 import { mvccpb } from "@keelson/wire";
 
@@ -12,7 +12,7 @@ const tagKey = 0x0a;
 const tagCreate = 0x10;
 const tagMod = 0x18;
 const tagVersion = 0x20;
-export const tagValue = 0x2a;
+const tagValue = 0x2a;
 const tagReference = 0x2b;
 const tagLogged = 0x2c;
 const tagLease = 0x30;
@@ -31,7 +31,7 @@ export function keyValueLength(kv: KeyValueFields): number {
   return kv.lease === 0n ? size : size + putLease(leaseScratch, 0, kv.lease);
 }
 
-/** Writes the encoded key-value at `start`, or with an `id` from `ValueStore.put` its reference. Returns its end. */
+/** Writes the encoded key-value at `start`, or with an `id` from `LoggedValues.put` its reference. Returns its end. */
 export function writeKeyValue(out: Uint8Array, start: number, kv: KeyValueFields, id?: number): number {
   out[start] = tagKey;
   let at = putVarint(out, start + 1, kv.key.length);
@@ -49,15 +49,9 @@ export function writeKeyValue(out: Uint8Array, start: number, kv: KeyValueFields
   return kv.lease === 0n ? at : putLease(out, at, kv.lease);
 }
 
-/** The bytes that a reference has in place of its value's. */
-export function idLength(id: number): number {
-  return id === 0 ? 0 : lengthOfVarint(id);
-}
-
 function putReference(out: Uint8Array, at: number, length: number, id: number): number {
-  out[at] = id === 0 ? tagReference : tagLogged;
-  const end = putVarint(out, at + 1, length);
-  return id === 0 ? end : putVarint(out, end, id);
+  out[at] = tagLogged;
+  return putVarint(out, putVarint(out, at + 1, length), id);
 }
 
 /** Room for a lease's field, in which it is measured. */
@@ -173,12 +167,28 @@ export function summaryOf(stored: Uint8Array): KeyValueSummary {
 }
 
 /** The reference for a whole key-value that has a value. */
-export function referenceTo(kv: Uint8Array, id = 0): Uint8Array {
+export function referenceTo(kv: Uint8Array, id: number): Uint8Array {
   const { tagAt, length, end } = valueSpan(kv);
-  const reference = allocateBytes(kv.length - length + idLength(id));
+  const reference = allocateBytes(kv.length - length + lengthOfVarint(id));
   reference.set(kv.subarray(0, tagAt));
   reference.set(kv.subarray(end), putReference(reference, tagAt, length, id));
   return reference;
+}
+
+/**
+ * Writes a reference's whole key-value to `out[at]`, except for the bytes of the value. It makes no view, for which V8
+ * would move a short array off its heap.
+ */
+export function writeAroundValue(
+  reference: Uint8Array,
+  { tagAt, start, length, end }: ValueSpan,
+  out: Uint8Array,
+  at: number,
+): void {
+  if (start + length >= end) out.set(reference, at);
+  else for (let i = 0; i < start; i++) out[at + i] = reference[i] as number;
+  out[at + tagAt] = tagValue;
+  for (let i = end; i < reference.length; i++) out[at + start + length + i - end] = reference[i] as number;
 }
 
 /** The length of the key-value with its value. */

@@ -43,13 +43,16 @@ export const keySegmentBytes = 1800;
 export const countBlockKeysMax = 512;
 
 /**
- * A sparse history index has a row for one in this many versions of a key, which bounds the events that a historical
+ * The history index has a row for one in this many versions of a key, which bounds the events that a historical
  * read walks. This is part of the table format, because the sweep derives the rows from it.
  */
 export const versionsPerHistoryRow = 16;
 
-/** Bytes of large values that one step of an erasure overwrites. */
+/** Bytes of values that one step of an erasure frees. */
 export const eraseStepBytes = 256 * 1024;
+
+/** Rows of an old format that are read at once. Each can have a whole value. */
+export const oldTablePageRows = 32;
 
 /** A run of plain records in a dump ends with the one that reaches this size. */
 export const plainRunBytes = 32 * 1024;

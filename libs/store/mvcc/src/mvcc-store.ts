@@ -5,19 +5,17 @@
 import type { OrderedStorage } from "@keelson/ports";
 import { assert, crc32c, emptyBytes, text, utf8 } from "@keelson/base";
 import { mvccpb, storepb } from "@keelson/wire";
-import { storedSegmentsBetween } from "./changes.ts";
 import type { RevisionRecord } from "./contract.ts";
-import { newestLayout, openLayout, readFormat, type ValueLayout, writeFormat } from "./data-format.ts";
+import { dataFormat, readFormat, writeFormat } from "./data-format.ts";
 import { eraseSteps, type Erasure } from "./erase.ts";
 import type { RevisionLog } from "./revision-log.ts";
 import type { PastView } from "./history.ts";
-import type { HistoryIndexKind } from "./history-index.ts";
 import { runRange, type RangeQuery, type RangeResult } from "./range-query.ts";
 import { decodeU64, encodeU64 } from "./row-keys.ts";
 import { defaultStepSize } from "./limits.ts";
 import { SegmentLoader } from "./segment-loader.ts";
 import type { Steps, StepSize } from "./steps.ts";
-import { openTables, type Generation, type Tables } from "./tables.ts";
+import { metaKey, openTables, type Generation, type Tables } from "./tables.ts";
 import { openParts, type StoreParts } from "./store-parts.ts";
 import type { StoredRevision } from "./reader/stored-revision.ts";
 import { sweepSteps } from "./sweep.ts";
@@ -39,12 +37,14 @@ export type AppliedPosition = Pick<storepb.MetaRow, "appliedIndex" | "appliedTer
 /** Why a revision cannot be read. */
 export type RevisionProblem = "compacted" | "future";
 
-const metaKey = new Uint8Array([1]);
+export interface MvccStoreOptions {
+  readonly stepSize?: StepSize | undefined;
+  readonly onDamage?: DamageListener | undefined;
+}
 
 export class MvccStore {
   readonly tables: Tables;
   readonly log: RevisionLog;
-  readonly valueLayout: ValueLayout;
   readonly valueLog: StoreParts["valueLog"];
   readonly reclaimer: StoreParts["reclaimer"];
   readonly #parts: StoreParts;
@@ -64,20 +64,16 @@ export class MvccStore {
   readonly #reusedTxn: WriteTxn;
   #txn: WriteTxn | undefined;
 
-  /** `historyIndex` and `valueLayout` apply only to empty tables. Existing tables keep their format. */
+  /** Tables of an old format must be converted first: old-tables.ts. */
   constructor(
     storage: OrderedStorage,
     generation: Generation,
-    historyIndex: HistoryIndexKind = "sparse",
-    valueLayout: ValueLayout = newestLayout(storage, historyIndex),
-    stepSize: StepSize = defaultStepSize,
-    onDamage?: DamageListener,
+    { stepSize = defaultStepSize, onDamage }: MvccStoreOptions = {},
   ) {
     const stored = openTables(storage, generation);
+    assert(readFormat(stored) === dataFormat, "tables of an old format have been converted");
     const row = stored.meta.get(metaKey);
-    const format = row === undefined ? { historyIndex, fullUpTo: 0, valueLayout } : readFormat(stored);
-    this.valueLayout = format.valueLayout;
-    this.#parts = openParts(openLayout(stored, format, { stepSize, onDamage }), stepSize);
+    this.#parts = openParts(stored, stepSize, onDamage);
     this.tables = this.#parts.tables;
     const meta = row === undefined ? freshMeta : storepb.MetaRow.decode(row);
     const heads = new Map<string, number>();
@@ -145,13 +141,6 @@ export class MvccStore {
     };
   }
 
-  /** @deprecated Use `begin` and `commit`. This runs one transaction without a pause. */
-  transact<T>(origin: TxnOrigin, body: (txn: WriteTxn) => T): T {
-    const result = body(this.begin(origin));
-    this.commit();
-    return result;
-  }
-
   /** Starts a transaction; only one may be open. Call `commit` next, or discard the store. */
   begin(origin: TxnOrigin, options: TxnOptions = {}): WriteTxn {
     assert(this.#txn === undefined, "transactions are not nested");
@@ -213,8 +202,7 @@ export class MvccStore {
       this.tables.heads.put(utf8(resource), encodeU64(this.#counters.heads.get(resource) ?? 0));
     }
     this.#counters.headsChanged.clear();
-    const isUnfinished = !this.#parts.undo.isEmpty;
-    writeFormat(this.tables, this.#parts.format(), { isUnfinished });
+    writeFormat(this.tables);
     this.tables.meta.put(metaKey, storepb.MetaRow.encode(this.meta()));
   }
 
@@ -235,11 +223,6 @@ export class MvccStore {
   modRevision(key: Uint8Array): number | undefined {
     const stored = this.tables.current.get(key);
     return stored === undefined ? undefined : modRevisionOf(stored);
-  }
-
-  /** @deprecated Use `scanPages`. This gives the encoded key-values of a range in the tables, in key order. */
-  *scan(from: Uint8Array, to: Uint8Array | undefined): Generator<Uint8Array, void> {
-    for (const { value } of this.tables.current.range(from, to)) yield this.log.whole(value);
   }
 
   /** Answers a query without a pause, at a revision that `checkRevision` allows. */
@@ -286,7 +269,7 @@ export class MvccStore {
     };
   }
 
-  /** Bytes of the separate values that the compacted revision replaced. Only a later compaction frees them. */
+  /** Bytes of the values that the compacted revision replaced. Only a later compaction frees them. */
   get replacedBytes(): number {
     const revision = this.#compacted;
     if (this.#replaced.revision !== revision)
@@ -314,18 +297,6 @@ export class MvccStore {
   /** Overwrites a key's past values. Each step runs inside a write. */
   erase(erasure: Erasure): Generator<void, void> {
     return eraseSteps(this.#parts, erasure);
-  }
-
-  get historyIndex(): HistoryIndexKind {
-    return this.#parts.format().historyIndex;
-  }
-
-  /**
-   * Converts the history index to the other kind. Each step runs inside a write and leaves the tables consistent.
-   * Nothing else may change them until the last step.
-   */
-  reindex(kind: HistoryIndexKind): Generator<void, void> {
-    return this.#parts.reindex(kind, storedSegmentsBetween(this.log, this.#swept, this.revision), this.revision);
   }
 
   /** Loads a resource's head. Load heads and rows in any number of writes, then call `load` in the last one. */

@@ -1,10 +1,11 @@
 // Appends revisions to the open segment. Key-values are encoded in place, so a change allocates only a view. Written
 // bytes are never overwritten, so views stay valid.
 import { assert, crc32c, utf8, lengthOfVarint, putVarint } from "@keelson/base";
-import { checksumWith, idLength, type KeyValueFields, keyValueLength, writeKeyValue } from "./key-value-bytes.ts";
-import { segmentSlabBytes } from "./limits.ts";
+import { encodeKeyDelta } from "./delta.ts";
+import { checksumWith, type KeyValueFields, keyValueLength, writeKeyValue } from "./key-value-bytes.ts";
+import { loggedSegmentBytes, segmentSlabBytes } from "./limits.ts";
+import type { LoggedValues } from "./log/logged-values.ts";
 import { flagDeleted, flagDelta, flagPrevious, recordHeadBytes, type Segment, writeU32 } from "./segment.ts";
-import type { ValueStore } from "./value-store.ts";
 
 const two32 = 0x1_0000_0000;
 
@@ -21,7 +22,7 @@ export interface RecordEnd {
 }
 
 export class OpenSegment {
-  readonly #values: ValueStore;
+  readonly #values: LoggedValues;
   #slab = new Uint8Array(0);
   #used = 0;
   /** Where the open segment begins in the slab. */
@@ -35,7 +36,7 @@ export class OpenSegment {
   #hash = 0;
   readonly #names = new Map<string, Uint8Array>();
 
-  constructor(values: ValueStore) {
+  constructor(values: LoggedValues) {
     this.#values = values;
   }
 
@@ -57,7 +58,7 @@ export class OpenSegment {
   /** True if another record like the last would not fit. */
   get full(): boolean {
     const lastRecordLength = this.length - (this.#offsets.at(-1) ?? 0);
-    return this.length + lastRecordLength > this.#values.segmentBytes;
+    return this.length + lastRecordLength > loggedSegmentBytes;
   }
 
   /** The bytes of the open record so far, with its number of events; undefined without one. */
@@ -65,11 +66,6 @@ export class OpenSegment {
     if (this.#record < 0) return undefined;
     this.#writeHead();
     return this.#slab.subarray(this.#record, this.#used);
-  }
-
-  /** The length of `openRecord`. */
-  get openRecordLength(): number {
-    return this.#used - this.#record;
   }
 
   /** Starts a record. `hash` is the state hash of the previous one. */
@@ -94,7 +90,7 @@ export class OpenSegment {
   event(deleted: boolean, kv: KeyValueFields, previous: Uint8Array | undefined): Uint8Array {
     const id = this.#values.put(kv);
     const wholeLength = keyValueLength(kv);
-    const length = id === undefined ? wholeLength : wholeLength - kv.value.length + idLength(id);
+    const length = id === undefined ? wholeLength : wholeLength - kv.value.length + lengthOfVarint(id);
     const previousLength = previous === undefined ? 0 : previous.length + lengthOfVarint(previous.length);
     this.#reserve(1 + lengthOfVarint(Math.max(wholeLength, length)) + length + previousLength);
     const slab = this.#slab;
@@ -108,7 +104,7 @@ export class OpenSegment {
     const stored = slab.subarray(start, this.#used);
     this.#hash = id === undefined ? crc32c(stored, hash) : checksumWith(stored, kv.value, hash);
     if (previous !== undefined) {
-      const delta = this.#values.encodePrevious(stored, previous);
+      const delta = encodeKeyDelta(stored, previous);
       if (delta !== undefined) slab[at] |= flagDelta;
       const replaced = delta ?? previous;
       this.#used = putVarint(slab, this.#used, replaced.length);

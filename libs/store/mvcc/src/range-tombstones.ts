@@ -1,4 +1,4 @@
-// Lets a large delete end before its rows have changed (data format 4). Deleting a key moves it from the current table to
+// Lets a large delete end before its rows have changed. Deleting a key moves it from the current table to
 // that of the tombstones. A range tombstone says that this is still to be done for every current row of a range, and the
 // sweep does it later. deferring-tables.ts shows both tables as if it had been done, so no other code knows of this.
 //

@@ -7,10 +7,8 @@ import { createPrng, must, utf8 } from "@keelson/base";
 import { MemoryStorage } from "@keelson/sim";
 import type { RevisionRecord } from "./contract.ts";
 import type { RevisionLog } from "./revision-log.ts";
-import { pageBytes, pageHeadBytes } from "./legacy/limits.ts";
 import { defaultStepSize } from "./limits.ts";
 import { lastOf } from "./segment.ts";
-import { openLayout } from "./data-format.ts";
 import { openParts } from "./store-parts.ts";
 import { openTables } from "./tables.ts";
 
@@ -21,17 +19,21 @@ const planned: fc.Arbitrary<Planned> = fc.record({
   keys: fc.array(fc.nat(5), { minLength: 1, maxLength: 3 }),
 });
 
-/** In this format, writing a revision changes no table until `settle`. */
-function logOf(storage: MemoryStorage): RevisionLog {
-  const format = { valueLayout: "inline", historyIndex: "sparse", fullUpTo: 0 } as const;
-  return openParts(openLayout(openTables(storage, "a"), format, { stepSize: defaultStepSize }), defaultStepSize).log;
+/** Runs `body` in a write, with the log of the storage. Everything is stored afterwards. */
+function withLog(storage: MemoryStorage, body: (log: RevisionLog) => void): void {
+  const { log, records } = openParts(openTables(storage, "a"), defaultStepSize);
+  storage.write(() => {
+    body(log);
+    log.settle();
+    records.settle();
+  });
 }
 
 function write(log: RevisionLog, revision: number, hash: number, { value, keys }: Planned): number {
   log.begin(revision, hash);
   for (const [i, name] of keys.entries()) {
     const kv = { key: utf8(`k${name}`), createRevision: 1, modRevision: revision, version: i + 1, value, lease: 0n };
-    const previous = name === 0 ? undefined : mvccpb.KeyValue.encode({ ...kv, version: 9 });
+    const previous = name === 0 ? undefined : log.values.load(mvccpb.KeyValue.encode({ ...kv, version: 9 }), "current");
     log.writer.event(name === 1, kv, previous);
   }
   return log.commit({ term: 3, cause: utf8("me"), previous: [{ resource: "pods", revision: revision - 1 }] });
@@ -41,13 +43,8 @@ test("what was written is read, before and after it is stored", () => {
   fc.assert(
     fc.property(fc.array(planned, { minLength: 1, maxLength: 30 }), fc.integer(), (plan, seed) => {
       const storage = new MemoryStorage();
-      const log = logOf(storage);
       const prng = createPrng(seed);
       const hashes: number[] = [];
-      plan.forEach((one, i) => {
-        hashes.push(write(log, 2 + i, hashes.at(-1) ?? 0, one));
-        if (prng.below(4) === 0) storage.write(() => log.settle());
-      });
       const check = (records: RevisionRecord[]): void => {
         expect(records.map(({ revision }) => revision)).toEqual(plan.map((_, i) => 2 + i));
         records.forEach((record, i) => {
@@ -61,71 +58,61 @@ test("what was written is read, before and after it is stored", () => {
           expect(record.events.map(({ prevKvBytes }) => prevKvBytes === undefined)).toEqual(keys.map((n) => n === 0));
         });
       };
-      check(log.records(0, 100));
-      expect(log.record(2 + plan.length)).toBeUndefined();
-      storage.write(() => log.settle());
-      check(logOf(storage).records(0, 100));
-      const again = logOf(storage);
-      expect(again.record(3)?.revision).toBe(plan.length > 1 ? 3 : undefined);
-      expect(again.unsettledBytes).toBe(0);
+      withLog(storage, (log) => {
+        plan.forEach((one, i) => {
+          hashes.push(write(log, 2 + i, hashes.at(-1) ?? 0, one));
+          if (prng.below(4) === 0) log.settle();
+        });
+        check(log.records(0, 100));
+        expect(log.record(2 + plan.length)).toBeUndefined();
+      });
+      withLog(storage, (again) => {
+        expect(again.record(3)?.revision).toBe(plan.length > 1 ? 3 : undefined);
+        check(again.records(0, 100));
+        expect(again.unsettledBytes).toBe(0);
+      });
     }),
     { numRuns: 60 },
   );
 });
 
-test.each([100, 512, 1_000])("stored segments of values of %i bytes fill their pages", (length) => {
-  const storage = new MemoryStorage();
-  const table = storage.table("a.events");
-  const log = logOf(storage);
-  for (let revision = 2; revision < 5_000; revision++)
-    write(log, revision, 0, { value: new Uint8Array(length), keys: [0] });
-  storage.write(() => log.settle());
-  let [bytes, pages] = [0, 0];
-  for (const { value } of table.range(new Uint8Array(0), undefined)) {
-    bytes += value.length;
-    pages += Math.ceil((pageHeadBytes + value.length) / pageBytes);
-  }
-  expect(bytes / (pages * pageBytes)).toBeGreaterThan(0.96);
-});
-
 test("the first change of a key after a revision is found in the segment that a history row names", () => {
-  const log = logOf(new MemoryStorage());
-  let hash = 0;
-  for (let revision = 2; revision < 12; revision++) {
-    hash = write(log, revision, hash, { value: utf8(String(revision)), keys: [revision % 3 === 0 ? 2 : 0] });
-  }
-  expect(log.firstChange(2, utf8("k2"), 3)?.previous).toBeDefined();
-  expect(log.firstChange(2, utf8("k0"), 3)).toEqual({ previous: undefined });
-  expect(log.firstChange(2, utf8("k2"), 9)).toBeUndefined();
-  expect(log.firstChange(2, utf8("k"), 1)).toBeUndefined();
+  withLog(new MemoryStorage(), (log) => {
+    let hash = 0;
+    for (let revision = 2; revision < 12; revision++) {
+      hash = write(log, revision, hash, { value: utf8(String(revision)), keys: [revision % 3 === 0 ? 2 : 0] });
+    }
+    expect(log.firstChange(2, utf8("k2"), 3)?.previous).toBeDefined();
+    expect(log.firstChange(2, utf8("k0"), 3)).toEqual({ previous: undefined });
+    expect(log.firstChange(2, utf8("k2"), 9)).toBeUndefined();
+    expect(log.firstChange(2, utf8("k"), 1)).toBeUndefined();
+  });
 });
 
 test("reading stops at a number of bytes, but not before the first revision", () => {
   const storage = new MemoryStorage();
-  const log = logOf(storage);
-  let hash = 0;
-  for (let revision = 2; revision < 8; revision++)
-    hash = write(log, revision, hash, { value: new Uint8Array(20_000), keys: [revision] });
-  storage.write(() => log.settle());
-  for (const reader of [log, logOf(storage)]) {
-    expect(reader.records(2, 10).map(({ revision }) => revision)).toEqual([2, 3, 4, 5, 6, 7]);
-    expect(reader.records(2, 10, 130_000).map(({ revision }) => revision)).toEqual([2, 3, 4]);
-    expect(reader.records(4, 10, 1).map(({ revision }) => revision)).toEqual([4]);
-  }
+  const check = (log: RevisionLog): void => {
+    expect(log.records(2, 10).map(({ revision }) => revision)).toEqual([2, 3, 4, 5, 6, 7]);
+    expect(log.records(2, 10, 130_000).map(({ revision }) => revision)).toEqual([2, 3, 4]);
+    expect(log.records(4, 10, 1).map(({ revision }) => revision)).toEqual([4]);
+  };
+  withLog(storage, (log) => {
+    let hash = 0;
+    for (let revision = 2; revision < 8; revision++)
+      hash = write(log, revision, hash, { value: new Uint8Array(20_000), keys: [revision] });
+    check(log);
+  });
+  withLog(storage, check);
 });
 
 test("a gap of revisions, as a restored backup has it, begins a segment", () => {
   const storage = new MemoryStorage();
-  const log = logOf(storage);
   const one = { value: utf8("v"), keys: [0] };
-  write(log, 5, write(log, 4, 0, one), one);
-  write(log, 1_000_000_000_007, 0, one);
-  expect(log.records(0, 10).map(({ revision }) => revision)).toEqual([4, 5, 1_000_000_000_007]);
-  expect(lastOf(must(log.segmentFrom(5), "it is there"))).toBe(5);
-  storage.write(() => log.settle());
-  expect(
-    logOf(storage)
-      .records(6, 10)
-      .map(({ revision }) => revision),
-  ).toEqual([1_000_000_000_007]);
+  withLog(storage, (log) => {
+    write(log, 5, write(log, 4, 0, one), one);
+    write(log, 1_000_000_000_007, 0, one);
+    expect(log.records(0, 10).map(({ revision }) => revision)).toEqual([4, 5, 1_000_000_000_007]);
+    expect(lastOf(must(log.segmentFrom(5), "it is there"))).toBe(5);
+  });
+  withLog(storage, (log) => expect(log.records(6, 10).map(({ revision }) => revision)).toEqual([1_000_000_000_007]));
 });

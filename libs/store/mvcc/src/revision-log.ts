@@ -5,24 +5,25 @@ import { assert, keyAfter, must } from "@keelson/base";
 import type { OrderedTable } from "@keelson/ports";
 import { firstPassing } from "./binary-search.ts";
 import type { RevisionRecord } from "./contract.ts";
-import type { Layout, RecordStore } from "./layout.ts";
 import { cachedSegmentBytesMax, indexMarksPerStep } from "./limits.ts";
+import type { LoggedRecords } from "./log/logged-records.ts";
+import type { LoggedValues } from "./log/logged-values.ts";
 import { RecordIndex } from "./reader/record-index.ts";
 import { decodeU64, encodeU64 } from "./row-keys.ts";
 import { decodeRecord, eventCountAt, lastOf, parseSegment, recordAt, revisionAt, type Segment } from "./segment.ts";
 import { type RecordEnd, OpenSegment } from "./open-segment.ts";
 import { SegmentCache } from "./segment-cache.ts";
 import type { StepSize } from "./steps.ts";
+import type { StoreParts } from "./store-parts.ts";
 import { type KeyChange, SegmentSearch } from "./reader/segment-search.ts";
 import { type RevisionSource, StoredRevision, wholeBytesOf } from "./reader/stored-revision.ts";
-import { type ValueStore, whole, writeWhole } from "./value-store.ts";
 
 export class RevisionLog implements RevisionSource {
   readonly stepSize: StepSize;
   readonly #index: OrderedTable;
-  readonly #records: RecordStore;
+  readonly #records: LoggedRecords;
   /** Where references lead. */
-  readonly values: ValueStore;
+  readonly values: LoggedValues;
   /** The newest segment. A transaction adds its events to it, between `begin` and `commit`. */
   readonly writer: OpenSegment;
   /** Closed segments in memory, oldest first. Those from index `#settled` on are not stored yet. */
@@ -34,12 +35,12 @@ export class RevisionLog implements RevisionSource {
   readonly #older: SegmentCache;
   /** The last result of `segmentStart`. */
   #start: { readonly revision: number; readonly first: number } | undefined;
-  /** The indexes of records, by where their bytes are. They go with the bytes, and never describe a rewritten record. */
+  /** The indexes of records, by where their bytes are. They go with the bytes. */
   readonly #indexes = new WeakMap<ArrayBufferLike, Map<number, RecordIndex>>();
   /** The revision of the last record that is not open. */
   lastFinished = 0;
 
-  constructor({ tables, records, values }: Layout, stepSize: StepSize) {
+  constructor({ tables, records, values }: Pick<StoreParts, "tables" | "records" | "values">, stepSize: StepSize) {
     this.stepSize = stepSize;
     this.#index = tables.events;
     this.#records = records;
@@ -49,11 +50,11 @@ export class RevisionLog implements RevisionSource {
   }
 
   /** The whole key-value for a stored one. */
-  readonly whole = (stored: Uint8Array): Uint8Array => whole(this.values, stored);
+  readonly whole = (stored: Uint8Array): Uint8Array => this.values.whole(stored);
 
   /** Writes the whole key-value for a stored one to `out[at]`. */
   readonly writeWhole = (stored: Uint8Array, out: Uint8Array, at: number): void =>
-    writeWhole(this.values, stored, out, at);
+    this.values.writeWhole(stored, out, at);
 
   /** Bytes that are not stored yet. */
   get unsettledBytes(): number {
@@ -104,14 +105,6 @@ export class RevisionLog implements RevisionSource {
   /** Stores a segment received from another member. Segments must arrive in order. */
   load(segment: Segment): void {
     this.#records.putSegment(segment.first, segment.bytes);
-  }
-
-  /** Replaces a stored segment with one of the same revisions. */
-  replace(segment: Segment): void {
-    this.#records.putSegment(segment.first, segment.bytes);
-    this.#cached = this.#cached.map((cached) => (cached.first === segment.first ? segment : cached));
-    this.#cachedBytes = this.#cached.reduce((sum, { bytes }) => sum + bytes.length, 0);
-    this.#older.forget(segment.first);
   }
 
   /** Removes a stored segment. */

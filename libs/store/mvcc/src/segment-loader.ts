@@ -3,8 +3,8 @@
 // values, which are then never in memory together.
 import { AppError, readVarint } from "@keelson/base";
 import { ArrivingBytes } from "./arriving-bytes.ts";
+import { encodeKeyDelta } from "./delta.ts";
 import { GrowingBytes } from "./growing-bytes.ts";
-import type { DeletionPlace } from "./history-index.ts";
 import { keyOf, versionOf } from "./key-value-bytes.ts";
 import { appendEvent } from "./rewrite-record.ts";
 import { eventCountAt, EventCursor, parseSegment, readU32, recordHeadBytes, revisionAt, writeU32 } from "./segment.ts";
@@ -56,7 +56,7 @@ export class SegmentLoader {
       for (let left = eventCountAt(head, 0); left > 0; left--) {
         const bytes = yield* this.#takeEvent(bytesLeft);
         bytesLeft -= bytes.length;
-        this.#store(new EventCursor(bytes).advance(0), { revision, first }, segment.length - start);
+        this.#store(new EventCursor(bytes).advance(0), revision, first);
       }
       segment.append(yield* this.#input.take(bytesLeft));
       writeU32(segment.view(), start, segment.length - start);
@@ -75,17 +75,16 @@ export class SegmentLoader {
     return yield* input.take(length);
   }
 
-  /** `recordBytes` is the length of the stored record so far. */
-  #store(event: EventCursor, place: DeletionPlace, recordBytes: number): void {
+  /** `first` is the first revision of the segment. */
+  #store(event: EventCursor, revision: number, first: number): void {
     const { values, history } = this.#parts;
     const { deleted, previous: plainPrevious } = event;
-    let previous = plainPrevious && values.load(plainPrevious, "previous");
+    const previous = plainPrevious && values.load(plainPrevious, "previous");
     const kv = values.load(event.kv, "put");
-    if (deleted) previous &&= values.keptByDeletion(previous, recordBytes);
-    appendEvent(this.#segment, { deleted, kv, previous }, values);
+    appendEvent(this.#segment, { deleted, kv, previous }, previous && encodeKeyDelta(kv, previous));
     const key = keyOf(kv);
-    if (deleted) return history.addDeletion(key, place);
-    history.add(key, versionOf(kv), place.first);
+    if (deleted) return history.addDeletion(key, revision);
+    history.add(key, versionOf(kv), first);
     if (previous === undefined) history.addCreation(key);
   }
 }

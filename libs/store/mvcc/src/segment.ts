@@ -8,7 +8,7 @@
 // numbers are little-endian, key-values are encoded mvccpb.KeyValue. Within a segment revisions are dense.
 // A plain record of 4 GiB or more has only the low 32 bits of its length. It is alone in its part of a dump, which has all.
 //
-// A plain segment holds whole key-values. In tables with separate values, a key-value may be a reference, and a previous
+// A plain segment holds whole key-values. In a stored one, a key-value may be a reference, and a previous
 // one may be a difference to the event's own (`flagDelta`). Dumps and the state hash always use the plain form.
 import { AppError, assert, revision as toRevision, term as toTerm, text, readVarint } from "@keelson/base";
 import { ByteReader, mvccpb } from "@keelson/wire";

@@ -1,6 +1,6 @@
 // Physical compaction. No read needs events below the compacted revision (the value at R is the previous value of the
 // first event after R). So the sweep deletes the oldest segments with their history and tombstone rows, in bounded
-// steps. A segment is deleted only when all of it is compacted. A value that is stored apart is deleted as soon as the event that
+// steps. A segment is deleted only when all of it is compacted. A value is deleted as soon as the event that
 // replaced it is compacted, because one small segment may refer to hundreds of them.
 import { lastOf, recordsBetween } from "./segment.ts";
 import type { Steps } from "./steps.ts";
@@ -30,7 +30,7 @@ export function* sweepSteps({ log, history }: StoreParts, progress: SweepProgres
       for (const { deleted, key, kv, previous } of stored.events()) {
         if (previous !== undefined) log.values.delete(previous);
         if (!staysInPart) {
-          if (deleted) history.removeDeletion(key, { revision: stored.revision, first: segment.first });
+          if (deleted) history.removeDeletion(key, stored.revision);
           else history.remove(kv, segment.first);
         }
         yield;

@@ -16,7 +16,7 @@ export interface KeyTable extends Pick<WideTable, "get" | "put" | "delete" | "cl
 export interface Tables {
   /** key -> its key-value, with a reference in place of the value: key-value-bytes.ts. */
   readonly current: KeyTable & Pick<WideTable, "count" | "visit">;
-  /** The replacements of erased values: log/logged-values.ts. In data format 3, the large values. */
+  /** The replacements of erased values: log/logged-values.ts. */
   readonly values: WideTable;
   /** Tombstones: key -> revision that deleted it, for deleted keys that existed at a readable revision. */
   readonly graves: KeyTable;
@@ -38,9 +38,12 @@ export interface Tables {
   readonly alarms: OrderedTable;
   /** Small cluster-wide state (users, roles, the downgrade target), by name. */
   readonly settings: OrderedTable;
-  /** The files of the log; undefined if the storage cannot have any. */
-  readonly files: StorageFiles | undefined;
+  /** The files of the value log. */
+  readonly files: StorageFiles;
 }
+
+/** The row of the table `meta` that holds a storepb.MetaRow. */
+export const metaKey = Uint8Array.of(1);
 
 const rootKey = utf8("current");
 
@@ -58,13 +61,9 @@ export function setCurrentGeneration(storage: OrderedStorage, generation: Genera
 export function openTables(storage: OrderedStorage, generation: Generation): Tables {
   const table = (name: string): OrderedTable => storage.table(`${generation}.${name}`);
   const wide = (name: string): WideTable => new WideTable(table(name), table(`${name}.long`));
-  // Opening a table creates it, and opening tables of an earlier format must not change them.
-  let values: WideTable | undefined;
   return {
     current: wide("current"),
-    get values() {
-      return (values ??= wide("values"));
-    },
+    values: wide("values"),
     graves: wide("graves"),
     events: table("events"),
     history: wide("history"),
@@ -75,12 +74,12 @@ export function openTables(storage: OrderedStorage, generation: Generation): Tab
     leaseKeys: wide("lease-keys"),
     alarms: table("alarms"),
     settings: table("settings"),
-    files: storage.files && generationFiles(storage.files, generation),
+    files: generationFiles(storage.files, generation),
   };
 }
 
 /** Empties every table of a state, and removes its files except those that are `kept`. Inside `write`. */
 export function clearTables({ files, ...tables }: Tables, kept?: ReadonlySet<string>): void {
   for (const table of Object.values(tables)) table.clear();
-  for (const name of files?.list() ?? []) if (kept?.has(name) !== true) files?.remove(name);
+  for (const name of files.list()) if (kept?.has(name) !== true) files.remove(name);
 }

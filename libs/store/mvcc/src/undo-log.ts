@@ -10,7 +10,7 @@
 import { concatBytes, prefixEnd } from "@keelson/base";
 import type { OrderedTable } from "@keelson/ports";
 import { leaseOf, modRevisionOf } from "./key-value-bytes.ts";
-import type { RecordStore } from "./layout.ts";
+import type { LoggedRecords } from "./log/logged-records.ts";
 import { encodeU32, historyKey } from "./row-keys.ts";
 import { EventCursor, type LoggedEvent } from "./segment.ts";
 import type { StoreParts } from "./store-parts.ts";
@@ -20,10 +20,10 @@ import type { LeaseChange } from "./write-txn.ts";
 export const undoRowPrefix = Uint8Array.of(2);
 
 export class UndoLog {
-  readonly #records: RecordStore;
+  readonly #records: LoggedRecords;
   #rows = 0;
 
-  constructor(meta: OrderedTable, records: RecordStore) {
+  constructor(meta: OrderedTable, records: LoggedRecords) {
     this.#records = records;
     for (const _ of meta.range(undoRowPrefix, prefixEnd(undoRowPrefix), { keysOnly: true })) this.#rows++;
   }
@@ -55,11 +55,18 @@ function rowKey(number: number): Uint8Array {
   return concatBytes([undoRowPrefix, encodeU32(number)]);
 }
 
-/** Reverts the rows that saved events changed, and returns how their keys' leases change back. */
-export function undoEvents(parts: StoreParts, saved: Uint8Array): LeaseChange[] {
+/** Decodes the events of one step. */
+export function savedEvents(saved: Uint8Array): LoggedEvent[] {
   const events: LoggedEvent[] = [];
   for (const cursor = new EventCursor(saved, 0); cursor.at < saved.length;) events.push(cursor.advance().event(0));
-  return events.toReversed().map((event) => undoEvent(parts, event));
+  return events;
+}
+
+/** Reverts the rows that saved events changed, and returns how their keys' leases change back. */
+export function undoEvents(parts: StoreParts, saved: Uint8Array): LeaseChange[] {
+  return savedEvents(saved)
+    .toReversed()
+    .map((event) => undoEvent(parts, event));
 }
 
 function undoEvent({ tables, log, history, counts }: StoreParts, event: LoggedEvent): LeaseChange {
@@ -71,7 +78,7 @@ function undoEvent({ tables, log, history, counts }: StoreParts, event: LoggedEv
     counts.removed(key);
     history.undoCreation(key, revision);
   } else {
-    tables.current.put(key, log.values.rejoined(previous));
+    tables.current.put(key, previous);
   }
   // A transaction that may pause begins a segment, so no earlier revision shares this row.
   tables.history.delete(historyKey(key, revision));

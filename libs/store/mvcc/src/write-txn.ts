@@ -7,7 +7,6 @@
 import { assert, crc32c, emptyBytes, keyAfter, must } from "@keelson/base";
 import { resourceOfKey } from "@keelson/wire";
 import type { KeyBounds } from "./contract.ts";
-import type { DeletionPlace } from "./history-index.ts";
 import { copyOfKey, keyOf, type KeyValueFields, type KeyValueSummary, summaryOf } from "./key-value-bytes.ts";
 import { liveBytesPerKey } from "./limits.ts";
 import type { RangeTombstone } from "./range-tombstones.ts";
@@ -134,7 +133,7 @@ export class WriteTxn {
       this.#parts.tables.current.visit(next, to, (stored) => page.push(stored) < limit);
       for (const value of page) {
         const key = copyOfKey(value);
-        if (page.length === limit) covering = this.#parts.deleteInBulk(key, this.#place, covering);
+        if (page.length === limit) covering = this.#parts.rangeTombstones.delete(key, this.#revision, covering);
         else this.#deleteRows(key);
         this.#recordDeletion(key, value);
         yield value;
@@ -177,10 +176,6 @@ export class WriteTxn {
     return must(this.#segment.first, "a record is open");
   }
 
-  get #place(): DeletionPlace {
-    return { revision: this.#revision, first: this.#segmentFirst };
-  }
-
   #current(key: Uint8Array): KeyValueSummary | undefined {
     const stored = this.#parts.tables.current.get(key);
     return stored && summaryOf(stored);
@@ -203,15 +198,14 @@ export class WriteTxn {
 
   #deleteRows(key: Uint8Array): void {
     this.#parts.tables.current.delete(key);
-    this.#parts.history.addDeletion(key, this.#place);
+    this.#parts.history.addDeletion(key, this.#revision);
   }
 
   /** Returns the event's copy of the key, which a table may keep. */
   #recordDeletion(key: Uint8Array, before: Uint8Array): Uint8Array {
     const revision = this.#revision;
     const kv = { key, createRevision: 0, modRevision: revision, version: 0, value: emptyBytes, lease: 0n };
-    const kept = this.#parts.log.values.keptByDeletion(before, this.#segment.openRecordLength);
-    const ownKey = keyOf(this.#segment.event(true, kv, kept));
+    const ownKey = keyOf(this.#segment.event(true, kv, before));
     this.#parts.counts.removed(ownKey);
     const { valueLength, lease } = summaryOf(before);
     this.#liveBytes -= liveBytesOf(key, valueLength);

@@ -151,9 +151,6 @@ export const stopPurgeStepsMax = 128;
 /** One file of the log is checked for damage at this interval, a multiple of `reclaimCheckMs`. */
 export const logScrubMs = 30_000;
 
-/** A conversion to another data format is given up with less free disk space, while it can still commit its own removal. */
-export const conversionRoomBytesMin = 32 * 1024 * 1024;
-
 /** The pause after a defragmentation that was to remove erased values has failed. */
 export const tablePurgeRetryMs = 60_000;
 /** How long a member waits for another to say whether it has finished an erasure. */

@@ -64,7 +64,7 @@ export class SnapshotRoom {
   }
 
   get #freeBytes(): number {
-    return this.#options.storage.files?.roomBytes ?? Infinity;
+    return this.#options.storage.files.roomBytes;
   }
 }
 

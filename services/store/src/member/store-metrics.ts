@@ -1,4 +1,5 @@
 // Gauges of the store under etcd's names, where they mean the same. Read at collection, never on the hot path.
+import { dataFormat } from "@keelson/etcd";
 import { countTotal } from "./running-total.ts";
 import type { StoreNode } from "./store-node.ts";
 
@@ -35,7 +36,7 @@ export function registerStoreMetrics({ state, group, barrier, options }: StoreNo
   gauge("etcd_debugging_mvcc_current_revision", "Current revision.", () => state.revision);
   gauge("etcd_debugging_mvcc_compact_revision", "Last compacted revision.", () => Math.max(0, state.compactedRevision));
   gauge("etcd_debugging_auth_revision", "Revision of users and roles.", () => state.auth.revision);
-  gauge("keelson_store_data_format", "The format of the data directory.", () => state.dataFormat);
+  gauge("keelson_store_data_format", "The format of the data directory.", () => dataFormat);
   gauge("keelson_store_leases", "Leases.", () => state.leases.count);
   gauge("keelson_store_applied_index", "Last applied log index.", () => state.appliedIndex);
 }

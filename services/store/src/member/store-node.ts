@@ -1,9 +1,9 @@
 // Assembles one store member: the state machine, the Raft group and the loops around them. Request handlers use nothing
 // else. Start order: the state, the loops that the state machine calls, the Raft group, then whatever needs the group.
 // `stop` transfers leadership before it closes anything.
-import { clusterTimeStamp, type DataFormat, type ApplyResult, type StoreState } from "@keelson/etcd";
+import { clusterTimeStamp, type ApplyResult, type StoreState } from "@keelson/etcd";
 import { DuplicateFilter } from "@keelson/etcd/internal";
-import type { HistoryIndexKind, StepSize } from "@keelson/mvcc";
+import type { StepSize } from "@keelson/mvcc";
 import type { Clock, Compression, Disk, Entropy, OrderedStorage, OwnedScope, Sha256, Telemetry } from "@keelson/ports";
 import type { Init } from "@keelson/base";
 import { etcdserverpb, type storepb } from "@keelson/wire";
@@ -33,7 +33,7 @@ import { LeaderWatch } from "./leader-watch.ts";
 import { runLeaseLoop } from "./lease-loop.ts";
 import { LeaseRenewals } from "./lease-renewals.ts";
 import { requestTimeoutBaseMs } from "./limits.ts";
-import { flushIfItFits, logDataFormat, openState } from "./open-state.ts";
+import { flushIfItFits, openState } from "./open-state.ts";
 import { Proposer } from "./proposer.ts";
 import { Quota } from "./quota.ts";
 import { ReadBarrier } from "./read-barrier.ts";
@@ -44,7 +44,7 @@ import { loopErrors, toRpcError } from "./store-errors.ts";
 import { registerStoreMetrics } from "./store-metrics.ts";
 import { EraseLoop } from "./history-keys.ts";
 import { SweepLoop } from "./sweep-loop.ts";
-import { runTablePurgeLoop } from "./table-purge-loop.ts";
+import { purgeTables, runTablePurgeLoop } from "./table-purge-loop.ts";
 import { runWalPurgeLoop } from "./wal-purge-loop.ts";
 import { WatchHub } from "./watch-hub.ts";
 
@@ -63,10 +63,6 @@ export type StoreNodeOptions = {
   readonly quotaBytes: number | undefined;
   /** The file systems of the database and the WAL. */
   readonly disks?: (() => readonly DiskSpace[]) | undefined;
-  /** Undefined: keep the existing index. */
-  readonly historyIndex?: HistoryIndexKind | undefined;
-  /** Undefined: keep the existing format. */
-  readonly dataFormat?: DataFormat | undefined;
   /** Undefined: the default. Only the simulator sets it. */
   readonly stepSize?: StepSize | undefined;
   /** Without it, a snapshot also brings the files that this member has already. */
@@ -129,7 +125,8 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   const { metrics, logger } = telemetry;
   const timeoutMs = requestTimeoutBaseMs + 2 * raft.electionMs;
   const random32 = (): number => options.entropy.bytes(4).reduce((value, byte) => value * 256 + byte, 0);
-  const state = await openState(options);
+  const state = await openState({ ...options, onDamage: options.onFatal }, logger);
+  await purgeTables(state, options);
   const time = new ClusterClock({ monoMs: () => clock.monoMs(), appliedMs: () => state.clusterTimeMs });
   const proposer = new Proposer({ group: () => group, metrics, maxRequestBytes: options.maxRequestBytes, timeoutMs });
   const sweep = new SweepLoop({ state, storage, scope, clock, metrics });
@@ -216,7 +213,6 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   scope.onStop(group.onStatus(follow));
   sweep.poke();
   erasures.poke();
-  logDataFormat(state, logger);
   const barrier = new ReadBarrier({ group, timeoutMs });
   const { NOSPACE, CORRUPT } = etcdserverpb.AlarmType;
   const raised = (kind: number): boolean => state.alarms.length > 0 && state.alarms.some(({ alarm }) => alarm === kind);

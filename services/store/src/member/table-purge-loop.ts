@@ -1,26 +1,34 @@
-// Removes erased values from the free pages of the database, by defragmenting it. Only the data formats that keep values
-// in the tables need that.
+// Defragments a database that was converted from an old data format. Its free pages still have the values, where no erasure
+// would reach them, and they count against the quota.
 import { AppError } from "@keelson/base";
-import { reclaimCheckMs, tablePurgeRetryMs } from "./limits.ts";
-import type { StoreNode } from "./store-node.ts";
+import type { StoreState } from "@keelson/etcd";
+import { tablePurgeRetryMs } from "./limits.ts";
+import type { StoreNode, StoreNodeOptions } from "./store-node.ts";
 
-/** Runs until the member stops. The next start repeats a purge that has not finished. */
-export function runTablePurgeLoop({ state, erasures, options }: StoreNode): void {
-  const { storage, telemetry } = options;
+/** Call it before the member serves. A failure is logged, and left to `runTablePurgeLoop`. */
+export async function purgeTables(
+  { logMaintenance }: StoreState,
+  { storage, telemetry }: Pick<StoreNodeOptions, "storage" | "telemetry">,
+): Promise<void> {
+  if (!logMaintenance.hasValuesInFreePages) return;
+  try {
+    await storage.defragment?.();
+    logMaintenance.defragmented();
+  } catch (error) {
+    if (!(error instanceof AppError && error.code === "storage.defragment-failed")) throw error;
+    telemetry.logger.log("warn", "the free pages of the database still have values of its old format", {
+      cause: error,
+    });
+  }
+}
+
+/** Repeats a purge that has failed, until it succeeds. */
+export function runTablePurgeLoop({ state, options }: StoreNode): void {
   options.scope.run("table-purge", async (scope) => {
-    while (!scope.stopped) {
-      const erased = erasures.finishedRevision;
-      try {
-        if (erased > 0 && erased > state.logMaintenance.tablesPurgedRevision) {
-          await storage.defragment?.();
-          state.logMaintenance.tablesPurged(erased);
-        }
-      } catch (error) {
-        if (!(error instanceof AppError && error.code === "storage.defragment-failed")) throw error;
-        telemetry.logger.log("warn", "erased values are still in free pages of the database", { cause: error });
-        await scope.sleep(tablePurgeRetryMs);
-      }
-      await scope.sleep(reclaimCheckMs);
+    while (state.logMaintenance.hasValuesInFreePages) {
+      await scope.sleep(tablePurgeRetryMs);
+      if (scope.stopped) return;
+      await purgeTables(state, options);
     }
   });
 }

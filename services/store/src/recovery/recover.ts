@@ -2,11 +2,12 @@
 // `--force-new-cluster`. The two differ in what they refuse. `convert-member.ts` does
 // the rest for both.
 import { AppError, formatDuration } from "@keelson/base";
-import { createStoreState, type StoreState } from "@keelson/etcd";
+import type { StoreState } from "@keelson/etcd";
 import { decodeProposal } from "@keelson/etcd/internal";
 import { writeAtomically } from "@keelson/process";
 import type { CommittedEntry } from "@keelson/replication";
 import { isReplicaId, readStoppedMember } from "@keelson/replication/internal";
+import { openState } from "../member/open-state.ts";
 import type { StoreIdentity } from "../member/store-identity.ts";
 import { progressFile, readProgress } from "../replica/lag.ts";
 import {
@@ -40,7 +41,7 @@ export async function recoverIfDue(recovery: Recovery): Promise<StoreIdentity> {
   }
   const storage = await recovery.openStorage(`${config.dataDir}/data`);
   try {
-    const state = createStoreState({ storage });
+    const state = await openState({ storage }, telemetry.logger);
     if (!isDecided) {
       const entries = isForced ? await entriesToForce(recovery, state) : await entriesToTakeOver(recovery, state);
       if (entries === undefined) return identity;

@@ -1,6 +1,7 @@
 // How old a replica's data are. The replica notes the time and makes a linearizable read. Once that returns, it has every
 // write that was acknowledged before the noted time. So the lag is an upper bound, compares no two clocks, and keeps
 // growing while the replica is cut off. The last result is saved, for a restart and for a takeover.
+import { dataFormat } from "@keelson/etcd";
 import { AppError } from "@keelson/base";
 import { type Disk, type RpcRegistration, unary } from "@keelson/ports";
 import { writeAtomically } from "@keelson/process";
@@ -101,7 +102,7 @@ export class ReplicaLag {
 export function replicaStatusService(node: StoreNode, lag: ReplicaLag): RpcRegistration {
   return unary(storepb.Replicas.Status, async () => {
     const hasCaughtUp = Number.isFinite(lag.ms);
-    const member = { isReplica: node.isReplica(), dataFormat: node.state.dataFormat };
+    const member = { isReplica: node.isReplica(), dataFormat };
     return { header: node.headers.at(), ...member, hasCaughtUp, lagMs: hasCaughtUp ? lag.ms : 0 };
   });
 }

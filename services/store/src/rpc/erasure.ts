@@ -76,8 +76,8 @@ async function ownAnswer(node: StoreNode, revision: number): Promise<storepb.Era
 
 /** The kinds of files that may have a value of the erasures up to `revision`. */
 function unfinishedFiles({ state, erasures, archive }: StoreNode, revision: number): readonly string[] {
-  const { isPurging, tablesPurgedRevision, walPurgedRevision } = state.logMaintenance;
-  if (erasures.finishedRevision < revision || isPurging || tablesPurgedRevision < revision) return ["database"];
+  const { isPurging, hasValuesInFreePages, walPurgedRevision } = state.logMaintenance;
+  if (erasures.finishedRevision < revision || isPurging || hasValuesInFreePages) return ["database"];
   return [
     ...(walPurgedRevision < revision ? ["write-ahead log"] : []),
     ...(archive?.hasErased(revision) === false ? ["archive"] : []),

@@ -42,7 +42,7 @@ export function releaseSteps(version: string): readonly ReleaseStep[] {
     {
       name: "upgrade",
       selection: "machines",
-      commands: () => [["test/run.ts", "test/e2e/machines-upgrade-and-restore.test.ts"]],
+      commands: () => [["test/run.ts", "test/e2e/machines-upgrade-encryption.test.ts"]],
     },
     {
       name: "seeds",

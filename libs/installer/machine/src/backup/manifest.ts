@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { productVersion } from "@keelson/adapters/node";
 import { type BackupManifest, fileError } from "@keelson/backup";
 import { AppError, documentText } from "@keelson/base";
+import { withoutRemovedFlags } from "@keelson/lifecycle";
 import type { MachineFiles } from "../files.ts";
 import { encryptionFlag } from "../flag-files/file-flags.ts";
 import {
@@ -58,7 +59,8 @@ export type RestoredSettings = {
  * Returns the settings and files with which a backup starts on a new machine. A continuous backup gives its newest settings,
  * but in `files` the encryption configuration of the restored moment, since that is the one that fits the stored objects.
  */
-export function restoredSettings({ cluster, files = {}, flagFiles = {} }: BackedUpSettings): RestoredSettings {
+export function restoredSettings({ cluster: stored, files = {}, flagFiles = {} }: BackedUpSettings): RestoredSettings {
+  const cluster = withoutRemovedFlags(stored);
   const contents = new Map(decodeContents(flagFiles));
   const [ofMoment] = Object.entries(files);
   if (ofMoment !== undefined) {

@@ -5,7 +5,7 @@ import { writeWhole } from "@keelson/adapters/whole-file";
 import { resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient, ApiFailure } from "@keelson/control";
-import { join } from "@keelson/lifecycle";
+import { join, withoutRemovedFlags } from "@keelson/lifecycle";
 import { certificatesIn, renderKubeconfig } from "@keelson/pki";
 import { disableProblems, partsByKind, readExtraArgs } from "@keelson/components";
 import type { FlagValues } from "@keelson/process";
@@ -232,7 +232,7 @@ async function clusterSettings(client: ApiClient, token: JoinToken, found: Disco
   }
   if (!config.ok) throw refused("the settings of the cluster", config.status);
   const text = config.object.data?.["keelson"];
-  if (text !== undefined) return JSON.parse(text) as ClusterSettings;
+  if (text !== undefined) return withoutRemovedFlags(JSON.parse(text) as ClusterSettings);
   throw new AppError("machine.other-cluster", "this cluster was not made by keelson init");
 }
 

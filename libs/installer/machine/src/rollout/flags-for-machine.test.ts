@@ -24,7 +24,7 @@ test.each<[Record<string, unknown>, readonly MachineRole[]]>([
   [{ "extra-args": ["kubelet.max-pods=50"] }, ["control-plane"]],
   [{ "extra-args": ["kubelet.max-pods=60"] }, ["control-plane", "worker"]],
   [{ "extra-args": ["apiserver.v=2"] }, ["control-plane"]],
-  [{ "extra-args": ["store.data-format=3"] }, ["control-plane", "store"]],
+  [{ "extra-args": ["store.snapshot-count=5000"] }, ["control-plane", "store"]],
   [{ "remove-extra-args": ["kubelet.max-pods"] }, ["worker"]],
   [{ history: 3_600_000 }, ["control-plane", "store"]],
   [{ disable: ["ingress"] }, ["control-plane", "worker"]],

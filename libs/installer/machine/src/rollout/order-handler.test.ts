@@ -32,7 +32,7 @@ async function startAgent(...trustedAtFirst: readonly KeyPair[]) {
   const trust = (...cas: readonly KeyPair[]): void =>
     writeWhole(files.pki("ca.crt"), bundleOf(cas.map(({ certificate }) => certificate)), { sync: false });
   trust(ca, ...trustedAtFirst);
-  writeWhole(files.settings, '{"format":1}', { sync: false });
+  writeWhole(files.settings, '{"format":1,"cluster":{}}', { sync: false });
   pinCas(files, serving.certificate);
   const specs = (["store", "apiserver", "scheduler"] as const).map((kind): ProcessSpec => ({
     name: kind,

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { AppError, documentText, messageOf } from "@keelson/base";
 import { writeWhole } from "@keelson/adapters/whole-file";
-import type { MachineSettings } from "@keelson/lifecycle";
+import { type MachineSettings, withoutRemovedFlags } from "@keelson/lifecycle";
 
 export type { ClusterSettings, ExtraArgs, MachineRole, MachineSettings } from "@keelson/lifecycle";
 
@@ -23,7 +23,8 @@ export function loadSettings(path: string): MachineSettings {
     );
   try {
     const settings = JSON.parse(documentText(readFileSync(path)) ?? "") as MachineSettings;
-    if ([1, standbyFormat].includes(settings.format)) return { ...settings, format: 1 };
+    if ([1, standbyFormat].includes(settings.format))
+      return { ...settings, format: 1, cluster: withoutRemovedFlags(settings.cluster) };
   } catch (error) {
     throw new AppError("machine.bad-settings", `cannot read ${path}: ${messageOf(error)}`, { cause: error });
   }

@@ -1,4 +1,4 @@
-// The stream of a copy: a state of data format 4 as its tables' rows and its log's files.
+// The stream of a copy: a state as its tables' rows and its log's files.
 //
 //   frame: u32 length of the payload │ u32 checksum │ u8 kind │ payload
 //

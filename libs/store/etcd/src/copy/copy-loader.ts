@@ -61,7 +61,6 @@ export class CopyLoader implements StateLoader {
     if (this.#unusableFiles > 0) throw badDump(`${this.#unusableFiles} files of an earlier transfer cannot be reused`);
     const { stepSize } = this.#options.current.store.log;
     const { store, leases } = openState(this.#storage, this.#options.generation, { stepSize });
-    assert(store.valueLayout === "log", "a copy has data format 4");
     // Opening the state has checked that no file is missing.
     assert(store.valueLog.strayFiles().length === 0, "a copy has only the files of its manifest");
     while (store.isInterrupted) {
@@ -119,7 +118,7 @@ export class CopyLoader implements StateLoader {
     const fileBytes = listedFileBytes(openTables(this.#storage, this.#options.generation).meta);
     // Rows take up to twice their bytes, in half-filled pages.
     this.neededBytes = fileBytes + 2 * this.#rowBytes;
-    let roomBytes = this.#storage.files?.roomBytes ?? Infinity;
+    let roomBytes = this.#storage.files.roomBytes;
     for (const name of this.#unclaimed) roomBytes += this.#received.open(name)?.size ?? 0;
     if (fileBytes > roomBytes) throw new AppError("disk.full", "the files of the snapshot do not fit on the disk");
   }

@@ -2,7 +2,7 @@
 // transfer and a restart, so that the next transfer need not bring them again. Each has a row in the root table. The row is
 // committed only after the file is durable, so it tells a whole file from one that a crash has torn.
 // Methods that change anything run inside a write.
-import { must, prefixEnd, text, utf8 } from "@keelson/base";
+import { prefixEnd, text, utf8 } from "@keelson/base";
 import { clearTables, type Generation, openTables } from "@keelson/mvcc";
 import type { OrderedStorage, StorageFiles, StoredFile } from "@keelson/ports";
 
@@ -48,6 +48,6 @@ export class ReceivedFiles {
   }
 
   get #files(): StorageFiles {
-    return must(openTables(this.#storage, this.#generation).files, "format 4 has files");
+    return openTables(this.#storage, this.#generation).files;
   }
 }

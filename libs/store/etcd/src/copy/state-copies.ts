@@ -1,4 +1,4 @@
-// Raft snapshots between two members of data format 4. Unlike a dump, a copy has each value once and nothing is rebuilt
+// Raft snapshots as rows and files. Unlike a dump, a copy has each value once and nothing is rebuilt
 // from it, and it leaves out the files that the receiver has.
 //
 // A file's name only suggests that two members have the same file: it is made of a counter and a CRC, and values that end
@@ -34,7 +34,7 @@ export class StateCopies {
     this.#state = state;
   }
 
-  /** What this member asks of a leader. It is empty in an earlier format, which the member must keep. */
+  /** What this member asks of a leader. */
   request(): Uint8Array {
     const { current, sha256 } = this.#state;
     return current().store.valueLog.copyRequest((own) =>

@@ -1,7 +1,7 @@
 // Streams a state as a copy (copy-frames.ts). It is what a commit at the moment of the call would leave on the disk. The
 // tables travel as rows, so nothing in the database's free pages does. They go first, because their snapshot makes the
 // database grow, while a held file only stays.
-import { must, utf8 } from "@keelson/base";
+import { utf8 } from "@keelson/base";
 import { FileCopy, type FilesToCopy, GrowingBytes } from "@keelson/mvcc/internal";
 import type { Sha256, TableEntry, TablesSnapshot } from "@keelson/ports";
 import { storepb } from "@keelson/wire";
@@ -27,7 +27,7 @@ export function pinCopy(
   snapshot: TablesSnapshot,
   { files: logFiles, offered, sha256 }: CopyPlan,
 ): PinnedCopy {
-  const stored = must(store.tables.files, "format 4 has files");
+  const stored = store.tables.files;
   const files = logFiles.map((file) => {
     const row = file.toRow();
     return { name: file.name, row, copy: new FileCopy(row, stored) };

@@ -13,7 +13,6 @@ import { type AppError, assert, concatBytes, must, prefixEnd } from "@keelson/ba
 import type { OrderedTable, StorageFiles } from "@keelson/ports";
 import { ByteReader, storepb } from "@keelson/wire";
 import { firstPassing } from "../binary-search.ts";
-import type { FilesToCopy, ValueLog } from "../layout.ts";
 import { logFileBytes, logFileEntriesMax } from "../limits.ts";
 import { decodeU64, encodeU64 } from "../row-keys.ts";
 import { generalAdvice } from "./damage-advice.ts";
@@ -30,6 +29,9 @@ const copyVersion = 1;
 /** Is told of a damaged file, before the read that found it throws. */
 export type DamageListener = (error: AppError) => void;
 
+/** All files of the log, and the names of those that the receiver has. */
+export type FilesToCopy = { readonly files: readonly LogFile[]; readonly offered: ReadonlySet<string> };
+
 /** The size of all files that a manifest lists. They need not exist. */
 export function listedFileBytes(manifest: OrderedTable): number {
   let bytes = 0;
@@ -38,8 +40,7 @@ export function listedFileBytes(manifest: OrderedTable): number {
   return bytes;
 }
 
-export class EntryLog implements ValueLog {
-  readonly hasAllValues = true;
+export class EntryLog {
   /** The files were marked to be purged for the erasures up to this revision. */
   purgedRevision = 0;
   /** The check for damage continues after this ID. */
@@ -108,11 +109,13 @@ export class EntryLog implements ValueLog {
     return this.#storage.list().filter((name) => !known.has(name));
   }
 
+  /** What to ask of a leader. `offer` gets the names of the files, and returns those that need not be sent. */
   copyRequest(offer: (own: readonly string[]) => string[]): Uint8Array {
     const offeredFiles = offer(this.#files.map(({ name }) => name));
     return storepb.CopyRequest.encode({ version: copyVersion, offeredFiles });
   }
 
+  /** Answers another member's request. Undefined if that member must get a dump, as one of data format 3 must. */
   filesToCopy(request: Uint8Array): FilesToCopy | undefined {
     const { version, offeredFiles } = storepb.CopyRequest.decode(request);
     return version === copyVersion ? { files: this.#files, offered: new Set(offeredFiles) } : undefined;

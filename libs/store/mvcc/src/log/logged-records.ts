@@ -1,10 +1,11 @@
-// The records of data format 4. A segment, or a step's saved events, is one or more entries of the log: its pieces. Its
-// row holds the ID and the length of each piece, as varints.
+// The bytes of the revisions' records. A segment, or a step's saved events, is one or more entries of the value log: its
+// pieces. Its row holds the ID and the length of each piece, as varints. A segment's row is in the table `events`, under its
+// first revision. That of saved events is in the table `meta`, under a key that undo-log.ts chooses.
+// Methods that change anything run inside a write.
 import { allocateBytes, assert, emptyBytes, must, prefixEnd } from "@keelson/base";
 import type { OrderedTable } from "@keelson/ports";
 import { ByteReader } from "@keelson/wire";
 import { GrowingBytes } from "../growing-bytes.ts";
-import type { RecordStore } from "../layout.ts";
 import { logPieceBytesMax } from "../limits.ts";
 import { encodeU64 } from "../row-keys.ts";
 import { recordHeadBytes } from "../segment.ts";
@@ -17,7 +18,7 @@ interface Piece {
   readonly length: number;
 }
 
-export class LoggedRecords implements RecordStore {
+export class LoggedRecords {
   readonly #log: EntryLog;
   readonly #segments: OrderedTable;
   readonly #saved: OrderedTable;
@@ -30,6 +31,7 @@ export class LoggedRecords implements RecordStore {
     this.#saved = meta;
   }
 
+  /** About how many bytes `settle` will write. */
   get unsettledBytes(): number {
     return this.#log.unsettledBytes;
   }
@@ -39,14 +41,12 @@ export class LoggedRecords implements RecordStore {
   }
 
   putSegment(first: number, bytes: Uint8Array): void {
-    const key = encodeU64(first);
-    this.#free(decodePieces(this.#segments.get(key)));
     const saved = this.#finished.get(first) ?? [];
     this.#finished.delete(first);
     const headBytes = saved.length === 0 ? 0 : recordHeadBytes;
     const head = this.#append(bytes.subarray(0, headBytes));
     const rest = this.#append(bytes.subarray(headBytes + lengthOf(saved)));
-    this.#segments.put(key, encodePieces([...head, ...saved, ...rest]));
+    this.#segments.put(encodeU64(first), encodePieces([...head, ...saved, ...rest]));
   }
 
   deleteSegment(first: number): void {
@@ -57,6 +57,7 @@ export class LoggedRecords implements RecordStore {
     this.#saved.put(key, encodePieces(this.#append(events)));
   }
 
+  /** Removes saved events, and returns them. */
   takeEvents(key: Uint8Array): Uint8Array {
     const pieces = detach(this.#saved, key);
     const events = this.#read(pieces);
@@ -64,6 +65,7 @@ export class LoggedRecords implements RecordStore {
     return events;
   }
 
+  /** Removes all saved events. They begin the record of this revision, whose segment is put before the next commit. */
   finishEvents(keys: readonly Uint8Array[], revision: number): void {
     this.#finished.set(
       revision,
@@ -71,6 +73,7 @@ export class LoggedRecords implements RecordStore {
     );
   }
 
+  /** Call it before each commit of the storage. */
   settle(): void {
     // No row refers to those pieces, so a crash after this commit would leave them in the log for good.
     assert(this.#finished.size === 0, "a finished transaction's segment is put before the next commit");

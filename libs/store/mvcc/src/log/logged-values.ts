@@ -1,12 +1,12 @@
-// The values of data format 4. Each is one entry of the log, whatever its size, and a reference holds the entry's ID.
+// The values of a store. Each is one entry of the value log, whatever its size, and the current table and the events hold
+// references to it (key-value-bytes.ts). A value is deleted when the event that replaced it is swept.
 // No table ever has a value, so none can stay behind in a free page of the database.
 //
 // The `values` table has two kinds of rows here:
 //   0, ID -> 0, replacement    the value is erased: its entry is freed, and readers get the replacement
 //   1, key -> reference        while a dump is loaded: the key's last put, until the event that replaced it arrives
-import { concatBytes } from "@keelson/base";
+import { allocateBytes, concatBytes } from "@keelson/base";
 import { erasedValue } from "@keelson/wire";
-import { encodeKeyDelta } from "../delta.ts";
 import {
   keyOf,
   type KeyValueFields,
@@ -14,17 +14,17 @@ import {
   referenceTo,
   valueSpan,
   type ValueSpan,
+  writeAroundValue,
 } from "../key-value-bytes.ts";
-import { loggedSegmentBytes } from "../limits.ts";
 import { encodeU64 } from "../row-keys.ts";
 import type { Tables } from "../tables.ts";
-import type { LoadedAs, ValueStore } from "../value-store.ts";
 import type { WideTable } from "../wide-table.ts";
 import type { EntryLog } from "./entry-log.ts";
 
-export class LoggedValues implements ValueStore {
-  readonly segmentBytes = loggedSegmentBytes;
-  readonly encodePrevious = encodeKeyDelta;
+/** Where a dump has a key-value. Its current ones come first, and an event's previous one is loaded before its put. */
+type LoadedAs = "current" | "put" | "previous";
+
+export class LoggedValues {
   readonly #log: EntryLog;
   readonly #current: Tables["current"];
   readonly #rows: WideTable;
@@ -35,19 +35,34 @@ export class LoggedValues implements ValueStore {
     this.#rows = values;
   }
 
+  /** Stores a new value, and returns the ID for its reference. An empty value needs none. */
   put({ value }: KeyValueFields): number | undefined {
     return value.length === 0 ? undefined : this.#log.append(value);
   }
 
-  copyTo(_reference: Uint8Array, { id, length }: ValueSpan, out: Uint8Array, at: number): void {
-    out.set(this.#log.read(id) ?? this.#erased(id, length), at);
+  /** The whole key-value for a stored one, whose value must not have been swept. */
+  whole(stored: Uint8Array): Uint8Array {
+    const span = valueSpan(stored);
+    if (!span.isReference) return stored;
+    const kv = allocateBytes(span.start + span.length + stored.length - span.end);
+    this.#resolve(stored, span, kv, 0);
+    return kv;
   }
 
+  /** As `whole`, but writes the key-value to `out[at]`. */
+  writeWhole(stored: Uint8Array, out: Uint8Array, at: number): void {
+    const span = valueSpan(stored);
+    if (span.isReference) this.#resolve(stored, span, out, at);
+    else out.set(stored, at);
+  }
+
+  /** Deletes the value of a stored key-value. Doing so twice is harmless. */
   delete(stored: Uint8Array): void {
     const { isReference, id } = valueSpan(stored);
     if (isReference && !this.#log.free(id) && this.#isErased(id)) this.#rows.delete(erasedKey(id));
   }
 
+  /** Makes readers get the replacement, unless the value has been swept. */
   erase(reference: Uint8Array, replacement: Uint8Array): void {
     const { id } = valueSpan(reference);
     // Some storages cannot tell an empty row from none, so a byte comes first.
@@ -55,7 +70,10 @@ export class LoggedValues implements ValueStore {
       this.#rows.put(erasedKey(id), concatBytes([Uint8Array.of(0), replacement]));
   }
 
-  /** A dump has a value up to twice: in its own event, and as a current or a previous one. Both get the same entry. */
+  /**
+   * The stored form of a whole key-value from a dump, which has a value up to twice: in its own event, and as a current or a
+   * previous one. Both get the same entry. The bytes of a current one are not kept, so they may change.
+   */
   load(kv: Uint8Array, role: LoadedAs): Uint8Array {
     const { start, length } = valueSpan(kv);
     if (length === 0) return role === "current" ? new Uint8Array(kv) : kv;
@@ -72,13 +90,9 @@ export class LoggedValues implements ValueStore {
     return reference;
   }
 
-  /** A reference is short, so a deletion's event keeps it as it is. */
-  keptByDeletion(stored: Uint8Array): Uint8Array {
-    return stored;
-  }
-
-  rejoined(kept: Uint8Array): Uint8Array {
-    return kept;
+  #resolve(reference: Uint8Array, span: ValueSpan, out: Uint8Array, at: number): void {
+    writeAroundValue(reference, span, out, at);
+    out.set(this.#log.read(span.id) ?? this.#erased(span.id, span.length), at + span.start);
   }
 
   #isErased(id: number): boolean {

@@ -5,10 +5,13 @@ import type { RevisionLog } from "../revision-log.ts";
 import { GrowingBytes } from "../growing-bytes.ts";
 import { wholeLengthOf } from "../key-value-bytes.ts";
 import { plainRunBytes } from "../limits.ts";
-import { appendEvent, appendRecord } from "../rewrite-record.ts";
+import { appendEvent, appendPlainRecord } from "../rewrite-record.ts";
 import { recordHeadBytes, recordsBetween, writeU32 } from "../segment.ts";
 import { StepMeter, type Steps, type StepSize } from "../steps.ts";
-import { StoredRevision, wholeBytesOf } from "./stored-revision.ts";
+import { type RevisionSource, StoredRevision, wholeBytesOf } from "./stored-revision.ts";
+
+/** A revision log, or the tables of an old format. */
+export type SegmentSource = RevisionSource & Pick<RevisionLog, "segmentFrom">;
 
 /** Consecutive plain records, or one large revision, for `plainLength` and `plainPieces`. */
 export type PlainRun = { readonly revisions: number; readonly bytes: Uint8Array } | StoredRevision;
@@ -22,7 +25,7 @@ export interface PagedRun {
 }
 
 /** The runs of `plainRunsBetween`, all in one form. It yields undefined where it pauses while it measures one. */
-export function* pagedRunsBetween(log: RevisionLog, from: number, to: number): Generator<PagedRun | void, void> {
+export function* pagedRunsBetween(log: SegmentSource, from: number, to: number): Generator<PagedRun | void, void> {
   for (const run of plainRunsBetween(log, from, to)) {
     if (run instanceof StoredRevision) {
       const length = yield* plainLength(run, log.stepSize);
@@ -34,7 +37,7 @@ export function* pagedRunsBetween(log: RevisionLog, from: number, to: number): G
 }
 
 /** The readable revisions `from` to `to`. Iteration may continue across later writes. */
-export function* plainRunsBetween(log: RevisionLog, from: number, to: number): Generator<PlainRun, void> {
+export function* plainRunsBetween(log: SegmentSource, from: number, to: number): Generator<PlainRun, void> {
   for (let next = from; next <= to;) {
     const [segment] = storedSegmentsBetween(log, next, to);
     if (segment === undefined) return;
@@ -44,7 +47,7 @@ export function* plainRunsBetween(log: RevisionLog, from: number, to: number): G
   }
 }
 
-function firstRun(log: RevisionLog, records: readonly Uint8Array[]): PlainRun {
+function firstRun(log: SegmentSource, records: readonly Uint8Array[]): PlainRun {
   const plain = new GrowingBytes();
   let revisions = 0;
   for (const record of records) {
@@ -52,7 +55,7 @@ function firstRun(log: RevisionLog, records: readonly Uint8Array[]): PlainRun {
     const { isLarge } = stored;
     if (isLarge && revisions === 0) return stored;
     if (isLarge || plain.length >= plainRunBytes) break;
-    appendRecord(plain, record, { replace: log.whole });
+    appendPlainRecord(plain, record, log.whole);
     revisions++;
   }
   return { revisions, bytes: plain.view() };

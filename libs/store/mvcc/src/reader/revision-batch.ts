@@ -1,5 +1,5 @@
 // Reads consecutive revisions twice, as the archive needs them: in order for their keys, and then ordered by key for their
-// events. Between the two, the stored key-values are held packed and chained by key. In data format 4 those have no
+// events. Between the two, the stored key-values are held packed and chained by key. Those have no
 // values, so each value is read once. A revision of several pages is a batch by itself, and is sorted by its index.
 import { byteString, must } from "@keelson/base";
 import { mvccpb } from "@keelson/wire";

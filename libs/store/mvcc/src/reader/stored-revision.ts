@@ -104,7 +104,7 @@ export class StoredRevision {
     return size > bytesMax;
   }
 
-  /** The bytes of the previous values that are stored apart. With very many events it is estimated from a sample. */
+  /** The bytes of the previous values. With very many events it is estimated from a sample. */
   measureReplaced(): number {
     const stride = Math.ceil(this.eventCount / replacedSampleEvents);
     let bytes = 0;

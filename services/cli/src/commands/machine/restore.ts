@@ -6,7 +6,6 @@ import { openLmdbStorage } from "@keelson/adapters/lmdb";
 import { lastWrittenMs } from "@keelson/adapters/node";
 import { backupSourceFlags, type FetchedSource } from "@keelson/backup";
 import { AppError } from "@keelson/base";
-import { createStoreState } from "@keelson/etcd";
 import { clockWaitMs, recoveryRevision } from "@keelson/etcd/internal";
 import {
   type BackupOrigin,
@@ -23,7 +22,7 @@ import {
   withExtraArgs,
 } from "@keelson/machine";
 import { flagsHelp, type FlagSpec, type FlagValues, parseFlags } from "@keelson/process";
-import { recoveryRevisionBump } from "@keelson/service-store/internal";
+import { openState, recoveryRevisionBump } from "@keelson/service-store/internal";
 import { layoutOf, usualDataDir } from "@keelson/supervisor";
 import type { CommandContext } from "../../command.ts";
 import { printable } from "../../history/output.ts";
@@ -161,7 +160,7 @@ export function clockCheck(files: MachineFiles, ignoresClock: boolean): Paramete
   const checkOwnData = async (dataDir: string): Promise<void> => {
     const storage = openLmdbStorage({ directory: join(dataDir, "data") });
     try {
-      const { revision } = createStoreState({ storage });
+      const { revision } = await openState({ storage });
       const nowMs = Date.now() + clockWaitMs(revision, Date.now());
       const writtenMs = lastWrittenMs(files.layout.data("store"));
       recoveryRevision(revision, { nowMs, writtenMs, isIgnored: ignoresClock }, recoveryRevisionBump);

@@ -1,27 +1,13 @@
-// Proves that the data formats differ only in what they store: the same log gives the same revisions, hashes, ranges and
-// backups in each, also after conversions and snapshots between them. Format 3 stores a large value once, and compaction
-// and erasure leave no copy of it.
+// Proves that a value is stored once and in no table, also after a dump, and that compaction and erasure leave no copy of it.
 import { concatBytes, createPrng, emptyBytes, type Prng, utf8 } from "@keelson/base";
 import { currentGeneration, openTables } from "@keelson/mvcc";
-import { MemoryStorage } from "@keelson/sim";
 import { expect, test } from "vitest";
-import { createStoreState, type DataFormat, type StoreState } from "../src/mod.ts";
+import { createStoreState, type StoreState } from "../src/mod.ts";
 import { Harness, rangeRequest } from "./harness.ts";
 
 const names = ["a", "b", "c", "d", `${"L".repeat(1_795)}e`];
-/** Around the size from which values are stored apart, and around the ends of pages. */
-const sizes = [0, 20, 300, 1_023, 1_024, 2_500, 4_060, 4_096, 9_000];
+const sizes = [0, 20, 300, 2_500, 9_000];
 const everything = { key: utf8("\0"), rangeEnd: utf8("\0") };
-
-async function convert(state: StoreState, format: DataFormat): Promise<void> {
-  for (const _ of state.convert(format)) await state.flush();
-}
-
-async function harnessOf(format: DataFormat): Promise<Harness> {
-  const harness = new Harness();
-  await convert(harness.state, format);
-  return harness;
-}
 
 function change(harness: Harness, prng: Prng): void {
   const put = (name: string) => ({
@@ -86,52 +72,14 @@ function compact(harness: Harness, revision: number): void {
   for (let steps = 0; steps < 1_000 && harness.state.sweep(5); steps++);
 }
 
-test.each<DataFormat[]>([
-  [3, 3, 3],
-  [1, 3, 2],
-  [2, 3, 1],
-  [3, 2, 3],
-  [4, 4, 4],
-  [1, 4, 1],
-  [2, 4, 2],
-  [3, 4, 3],
-  [4, 3, 4],
-])("formats %d, %d and %d in turn show what format 2 does", async (...formats) => {
-  const [reference, harness] = [await harnessOf(2), new Harness()];
-  for (const [round, format] of formats.entries()) {
-    await convert(harness.state, format);
-    for (const one of [reference, harness]) {
-      const prng = createPrng(`${formats.join()} ${round}`);
-      for (let step = 0; step < 30; step++) {
-        change(one, prng);
-        if (prng.chance(0.2)) await one.state.flush();
-      }
-      compact(one, one.state.revision - 12);
-    }
-    await harness.state.flush();
-    harness.state = createStoreState({ storage: harness.storage });
-    expect(harness.state.dataFormat).toBe(format);
-    expect(visible(harness.state)).toEqual(visible(reference.state));
-  }
-});
-
-test.each<DataFormat[]>([
-  [3, 1],
-  [3, 2],
-  [3, 3],
-  [2, 3],
-  [3, 4],
-  [4, 2],
-  [4, 4],
-])("a snapshot of format %d loads into format %d, which it keeps, and leaves no value behind", async (from, to) => {
-  const [sender, prng] = [await harnessOf(from), createPrng(`snapshot ${from} ${to}`)];
+test.each([1, 2, 3])("a dump shows the same, and leaves no value behind (seed %i)", async (seed) => {
+  const [sender, prng] = [new Harness(), createPrng(`snapshot ${seed}`)];
   for (let step = 0; step < 40; step++) change(sender, prng);
   compact(sender, 15);
-  const { storage, state } = await harnessOf(to);
+  const { storage, state } = new Harness();
   const loader = state.beginLoad();
   for (const chunk of sender.state.dump().chunks) loader.push(chunk);
   loader.finish();
-  expect(state.dataFormat).toBe(to);
   expect(visible(state)).toEqual(visible(sender.state));
 
   await state.flush();
@@ -144,28 +92,9 @@ test.each<DataFormat[]>([
   expect(await filesAfterReclaiming(receiver)).not.toContain("vvvv");
 });
 
-test("a large value is stored once, until the change that replaced it is compacted", async () => {
-  const harness = await harnessOf(3);
-  for (const mark of ["<one>", "<two>", "<three>"]) harness.put("key", mark.padEnd(4_096));
-  harness.put("other");
-  await harness.state.flush();
-  expect(stored(harness).match(/<[a-z]+>/g)).toEqual(["<one>", "<two>", "<three>"]);
-  expect(stored(harness).length).toBeLessThan(3 * 4_096 + 300);
-  compact(harness, 4);
-  expect(stored(harness).match(/<[a-z]+>/g)).toEqual(["<two>", "<three>"]);
-  compact(harness, 5);
-  expect(stored(harness).match(/<[a-z]+>/g)).toEqual(["<three>"]);
-});
-
-test("a small change to a small value stores the previous one as a difference", async () => {
-  const harness = await harnessOf(3);
-  for (let i = 0; i < 100; i++) harness.put("lease", `${"x".repeat(200)}${1_000 + i}${"y".repeat(300)}${2_000 + i}`);
-  await harness.state.flush();
-  expect(stored(harness).length).toBeLessThan(100 * 620);
-});
-
-test.each([100, 1_024, 4_096])("an erasure overwrites every row of a value of %d bytes", async (size) => {
-  const harness = await harnessOf(3);
+test("an erasure reaches every past value of a key, also across a deletion", async () => {
+  const harness = new Harness();
+  const size = 100;
   for (let i = 0; i < 80; i++) {
     if (i === 40) harness.apply({ deleteRange: { key: utf8("secret") } });
     harness.put("secret", `${"leaked".repeat(size).slice(0, size - 2)}${10 + i}`);
@@ -175,8 +104,8 @@ test.each([100, 1_024, 4_096])("an erasure overwrites every row of a value of %d
   harness.put("secret", "k".repeat(size));
   const { revision } = harness.state;
   for (const _ of harness.state.erase({ key: utf8("secret"), revision, replacement: utf8("{}") }));
-  await harness.state.flush();
-  expect(stored(harness)).not.toContain("leaked");
+  harness.state.logMaintenance.purgeErased(revision);
+  expect(await filesAfterReclaiming(harness)).not.toContain("leaked");
   expect(harness.range({ key: utf8("secret") }).values).toEqual(["k".repeat(size)]);
   expect(harness.range({ key: utf8("secret"), revision: revision - 1 }).values).toEqual(["{}".padEnd(size)]);
 });
@@ -190,31 +119,15 @@ test("the size of a scan counts the values, not their references", () => {
   });
 });
 
-test("a conversion that is broken off changes nothing, and can be repeated", async () => {
-  const storage = new MemoryStorage();
-  const harness = new Harness(storage);
-  for (let i = 0; i < 4; i++) harness.put("key", String(i).repeat(1_500_000));
-  await harness.state.flush();
-  const before = harness.state.stateHash;
-  harness.state.convert(2)[Symbol.iterator]().next();
-  await harness.state.flush();
-  const again = createStoreState({ storage });
-  expect(again.dataFormat).toBe(4);
-  await convert(again, 2);
-  expect([again.dataFormat, again.stateHash, again.scanRevisions(2, 9).length]).toEqual([2, before, 4]);
-});
-
-test("format 4 stores each value once and in no row, also after a conversion", async () => {
-  const harness = await harnessOf(2);
-  for (const mark of ["<one>", "<two>"]) harness.put("key", mark);
-  await convert(harness.state, 4);
-  harness.put("key", "<three>");
+test("each value is stored once, and in no row", async () => {
+  const harness = new Harness();
+  for (const mark of ["<one>", "<two>", "<three>"]) harness.put("key", mark);
   harness.apply({ deleteRange: everything });
   expect((await filesAfterReclaiming(harness)).match(/<[a-z]+>/g)?.sort()).toEqual(["<one>", "<three>", "<two>"]);
   expect(stored(harness)).not.toMatch(/<[a-z]+>/);
 });
 
-test("an erasure in format 4 also removes swept values from the files, across a crash", async () => {
+test("an erasure also removes swept values from the files, across a crash", async () => {
   const harness = new Harness();
   for (let i = 0; i < 4; i++) {
     harness.put("secret", `leaked ${i}`);
@@ -235,37 +148,4 @@ test("an erasure in format 4 also removes swept values from the files, across a 
   expect(harness.range({ key: utf8("secret"), revision: 8 }).values).toEqual(["{}      "]);
   compact(harness, revision);
   expect(stored(harness)).not.toContain("{}");
-});
-
-test.each<DataFormat[]>([
-  [1, 4],
-  [3, 4],
-  [4, 3],
-])("a power loss after any write of a conversion from %d to %d leaves one whole state", async (from, to) => {
-  const formatsLeft = new Set<DataFormat>();
-  for (let writes = 1, isInterrupted = true; isInterrupted; writes++) {
-    const harness = await harnessOf(from);
-    const { storage } = harness;
-    const prng = createPrng("conversion");
-    for (let step = 0; step < 6; step++) change(harness, prng);
-    const before = visible(harness.state);
-    const write = storage.write.bind(storage);
-    let left = writes;
-    storage.write = (body) => {
-      const result = write(body);
-      if (--left === 0) storage.beginFlush()();
-      return result;
-    };
-    await storage.flush();
-    for (const _ of harness.state.convert(to));
-    isInterrupted = left < 0;
-    storage.crash(prng);
-    const state = createStoreState({ storage });
-    formatsLeft.add(state.dataFormat);
-    expect(visible(state)).toEqual(before);
-    expect(storage.files.list().length > 0).toBe(state.dataFormat === 4);
-    await convert(state, to);
-    expect(visible(state)).toEqual(before);
-  }
-  expect([...formatsLeft]).toEqual([from, to]);
 });
