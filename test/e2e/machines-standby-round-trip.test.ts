@@ -1,6 +1,6 @@
-// Proves the whole life of a standby by docs/cluster/standby.md, under the ledger's traffic: an upgrade from 0.7.0, a takeover
+// Proves the whole life of a standby by docs/cluster/standby.md, under the ledger's traffic: an upgrade from 0.8.0, a takeover
 // while a worker is away, the way back to three control planes at the first site, and a second takeover.
-// KEELSON_PACKAGE names a Debian package of this checkout, and KEELSON_PREVIOUS a checkout of 0.7.0. Without them both are made.
+// KEELSON_PACKAGE names a Debian package of this checkout, and KEELSON_EARLIER_RELEASE a checkout of 0.8.0. Without them both are made.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { productVersion } from "@keelson/base";
@@ -17,7 +17,7 @@ import type { TimedVerdict } from "./ledger-program.ts";
 import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
-const previousCommit = "cbf1a943";
+const previousCommit = "72ed7fc0";
 /** The version that this checkout is packaged as. */
 const nextVersion = productVersion.replace(/\d+$/, "99");
 const ledgerProgram = join(import.meta.dirname, "ledger-program.ts");
@@ -101,7 +101,8 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster of ${previousCommit} wi
   beforeAll(async () => {
     lab = new Lab("hollow");
     next = followPage(lab, "docs/cluster/standby.md");
-    const previous = process.env["KEELSON_PREVIOUS"] ?? checkOutRelease(previousCommit, join(lab.folder, "previous"));
+    const previous =
+      process.env["KEELSON_EARLIER_RELEASE"] ?? checkOutRelease(previousCommit, join(lab.folder, "previous"));
     Object.assign(lab.env, plainEnvironment, { KEELSON_RELEASE: previous });
     const built = process.env["KEELSON_PACKAGE"] ?? join(lab.folder, "built.deb");
     if (!existsSync(built)) await buildPackage(built);

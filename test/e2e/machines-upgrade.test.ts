@@ -1,5 +1,5 @@
 // Proves that a cluster installed by an earlier release is upgraded one machine after another, under traffic, and that
-// its data open whole. KEELSON_OLD_RELEASE names a checkout of that release; without it one is made from git.
+// its data open whole. KEELSON_EARLIER_RELEASE names a checkout of that release; without it one is made from git.
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { checkOutRelease } from "../harness/earlier-release.ts";
@@ -10,7 +10,7 @@ import { plainEnvironment } from "../runners/suite/bundled-programs.ts";
 import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
-const oldCommit = "421ee686";
+const oldCommit = "72ed7fc0";
 const writerProgram = join(import.meta.dirname, "steady-writer-program.ts");
 const [controlPlanes, workers] = [
   ["cp-1", "cp-2", "cp-3"],
@@ -23,11 +23,9 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${oldCommi
   beforeAll(async () => {
     lab = new Lab();
     lab.env["KEELSON_RELEASE"] =
-      process.env["KEELSON_OLD_RELEASE"] ?? checkOutRelease(oldCommit, join(lab.folder, "old"));
+      process.env["KEELSON_EARLIER_RELEASE"] ?? checkOutRelease(oldCommit, join(lab.folder, "old"));
     Object.assign(lab.env, plainEnvironment);
     await lab.act("up", "3", "2");
-    // In that release a worker's pod network only starts after a restart.
-    for (const name of workers) for (const action of ["cut", "boot"]) await lab.act(action, name);
     await eventually("five Ready nodes", async () => (await lab.readyNodes("cp-1")).length === 5, 240_000);
     await deployApplication(lab, "cp-1");
     for (const name of ["KEELSON_RELEASE", ...Object.keys(plainEnvironment)]) delete lab.env[name];
@@ -40,7 +38,7 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${oldCommi
     const { metadata } = JSON.parse(await get("--raw", "/api/v1/secrets"));
     const past = (): Promise<string[]> =>
       Promise.all(
-        ["secrets", "pods", "nodes", "services", "configmaps"].map((resource) =>
+        ["pods", "nodes", "services", "configmaps"].map((resource) =>
           get("--raw", `/api/v1/${resource}?resourceVersion=${metadata.resourceVersion}&resourceVersionMatch=Exact`),
         ),
       );
@@ -54,22 +52,17 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${oldCommi
       outputOf(upgraded, [name]);
       expect({ lost, errors }).toEqual({ lost: [], errors: [] });
       expect(acknowledged).toBeGreaterThan(10);
-      // The old release stops its proxy with its DNS server, so this machine's own pods still send queries there.
       const traffic = await trafficSince(lab, "cp-1", { sinceMs, machines: names.filter((other) => other !== name) });
       process.stdout.write(`application on the other machines: ${JSON.stringify(traffic)}\n`);
-      // Its DNS servers also share one EndpointSlice: the first to stop deletes it, and the others look every 15 s.
-      if (name === names[0]) expect(traffic.longestGapMs).toBeLessThan(20_000);
-      else expect(traffic.failed).toBeLessThan(traffic.ok / 50);
+      expect(traffic.failed).toBeLessThan(traffic.ok / 50);
       await awaitAnswers(lab, "cp-1", names);
     }
     expect(await podsOf(lab, "cp-1", "web")).toEqual(pods);
     expect((await past()).map((text) => JSON.parse(text))).toEqual(history.map((text) => JSON.parse(text)));
     expect(await lab.readyNodes("cp-1")).toEqual(names);
 
-    // The rights that the earlier release gave to every node are gone, and a new worker joins.
-    const mayList = ["auth", "can-i", "list", "pods", "-A"];
-    const asNode = () => lab.run("worker-1", ["kubectl", "--kubeconfig=/etc/kubernetes/kubelet.conf", ...mayList]);
-    await eventually("a node without the right to list pods", async () => /^no/.test((await asNode()).out), 400_000);
+    expect(atob(await get("secret", "kept", "-o=jsonpath={.data.a}"))).toBe("b");
+
     await lab.act("join", "worker-3", "cp-3");
     await awaitAnswers(lab, "cp-1", [...names, "worker-3"]);
   }, 1_500_000);

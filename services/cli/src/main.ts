@@ -27,6 +27,8 @@ const { broken, exit } = guardOutput(context.problem);
 
 /** Exists on a machine that `keelson upgrade --all` has reached. */
 const releaseSelection = "/var/lib/keelson/releases/selection.json";
+/** True for a release that `keelson upgrade --all` has brought. */
+const isUnpackedRelease = /\/releases\/[\da-f]{64}\//.test(import.meta.url);
 
 async function main(words: readonly string[]): Promise<number> {
   const { leading, rest: argv } = splitLeadingFlags(words);
@@ -34,6 +36,7 @@ async function main(words: readonly string[]): Promise<number> {
   if (/^--?version$|^version$/.test(argv[0] ?? "")) {
     const stray = words.find((word) => word !== argv[0] && !isHelpFlag(word));
     if (stray !== undefined) throw new AppError("cli.usage", `version takes no arguments: ${printable(stray)}`);
+    if (isUnpackedRelease) await (await import("@keelson/machine/internal")).checkUnpackedRelease();
     context.out(`keelson ${productVersion}\n`);
     return 0;
   }

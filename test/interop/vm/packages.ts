@@ -5,7 +5,7 @@ import { repository } from "../../static/docs/documents.ts";
 import { plainEnvironment } from "../../runners/suite/bundled-programs.ts";
 import { mustRun } from "./command.ts";
 
-export const earlierRelease = "316dc84b";
+export const earlierRelease = "72ed7fc0";
 
 /** Uncompressed, because an emulated guest unpacks slowly. */
 export async function buildPackage(file: string, checkout = repository): Promise<void> {

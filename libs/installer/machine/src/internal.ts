@@ -12,3 +12,4 @@ export { type Rehearsal, rehearseTakeover } from "./restore/rehearse-takeover.ts
 export { storedObjects } from "./store/stored-objects.ts";
 export { backupPassphraseFile, keyringTextOf } from "./pki/shared-keys.ts";
 export { withMachineEncryption } from "./encryption/rotate-key.ts";
+export { checkUnpackedRelease } from "./upgrade/check-upgrade.ts";

@@ -6,7 +6,7 @@ import { writeWhole } from "@keelson/adapters/whole-file";
 import { AppError, messageOf, productVersion } from "@keelson/base";
 import { type Release, releaseToStart, type Selection } from "@keelson/lifecycle";
 import { mainOf, ownModulesFlag } from "@keelson/supervisor";
-import type { MachineFiles } from "../files.ts";
+import { machineFiles, type MachineFiles } from "../files.ts";
 import { identityOf, isRunning, type ProcessIdentity } from "./process-identity.ts";
 
 type StoredSelection = Selection<ProcessIdentity> & {
@@ -36,6 +36,14 @@ export function ownRelease(files: MachineFiles): Release {
   const prefix = `${existsSync(folder) ? realpathSync(folder) : folder}/`;
   const [digest] = commandLine.startsWith(prefix) ? commandLine.slice(prefix.length).split("/") : [];
   return { version: productVersion, ...(digest !== undefined && { digest }) };
+}
+
+/** The files of the machine on which a rollout has unpacked this process's release, unless it already runs that. */
+export function unselectedReleaseFiles(): MachineFiles | undefined {
+  const rootLength = commandLine.indexOf(releasesFolder(machineFiles()));
+  const files = rootLength > 0 ? machineFiles(commandLine.slice(0, rootLength)) : machineFiles();
+  const { digest } = ownRelease(files);
+  return digest === undefined || digest === readSelection(files)?.current.digest ? undefined : files;
 }
 
 /** The release that the machine starts after a power cut. */

@@ -16,12 +16,13 @@ import { requireNoJob } from "../rollout/job.ts";
 import { removeUnusedReleases } from "../rollout/unpack-package.ts";
 import { loadSettings } from "../settings/machine-settings.ts";
 import { storeAccess } from "../store/store-access.ts";
+import { checkUpgrade } from "./check-upgrade.ts";
 
 export type Say = (text: string) => void;
 
 /**
  * Restarts this machine with the release that is installed, in place of one that a rollout has brought. Throws AppError
- * `machine.not-now` with the obstacle, or `rollout.downgrade`.
+ * `machine.not-now` with the obstacle, `rollout.downgrade`, or those of `checkUpgrade`.
  */
 export async function upgradeMachine(files: MachineFiles, say: Say, { allowsDowngrade = false } = {}): Promise<void> {
   requireNoJob(files);
@@ -31,6 +32,7 @@ export async function upgradeMachine(files: MachineFiles, say: Say, { allowsDown
     const text = `this machine has ${current.version} from keelson upgrade --all, and only ${installed.version} is installed`;
     throw new AppError("rollout.downgrade", `${text}: install the new release, or go back with --allow-downgrade`);
   }
+  await checkUpgrade(files);
   await upgrade(lifecyclePorts(files, { say }), replaces ? installed : undefined);
   if (replaces) await removeUnusedReleases(files);
   say(`this machine runs version ${productVersion}; go on with the next one`);
