@@ -1,9 +1,11 @@
 // Proves that a cluster of the last release without encryption is upgraded under the ledger's traffic, and ends encrypted
 // and backed up with no further command; that nothing is encrypted while a rollback may come; and that it can still go back.
+// One of its store members has data format 3, and a first upgrade fails.
 // KEELSON_EARLIER_RELEASE names a checkout of that release, and KEELSON_PACKAGE a Debian package of this one.
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import type { ClusterStatus } from "@keelson/machine";
 import type { LedgerVerdict } from "@keelson/operator-chaos/internal";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { readOn } from "../fixtures/machines/flag-files.ts";
@@ -30,6 +32,7 @@ const waitMs = 240_000;
 describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${earlierCommit}`, { timeout: limitMs }, () => {
   let lab: Lab;
   let release: string;
+  let broken: string;
   let ledger: { readonly stop: () => Promise<string> } | undefined;
 
   async function keelson(name: string, ...words: readonly string[]): Promise<string> {
@@ -57,8 +60,11 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${earlierC
     Object.assign(lab.env, plainEnvironment, { KEELSON_RELEASE: earlier });
     const base = process.env["KEELSON_PACKAGE"] ?? join(lab.folder, "base.deb");
     if (!existsSync(base)) await buildPackage(base);
-    release = new LaterReleases(join(lab.folder, "releases"), base).build("91.0.0");
+    const releases = new LaterReleases(join(lab.folder, "releases"), base);
+    broken = releases.build("90.0.0", "kubelet crashes on workers");
+    release = releases.build("91.0.0");
     await lab.act("up", "3", "1");
+    await keelson("cp-2", "reconfigure", "--extra-args=store.data-format=3");
     await setSecret("db", values.replaced);
     await setSecret("db", values.current);
     await setSecret("gone", values.deleted);
@@ -79,6 +85,18 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${earlierC
     await ledger?.stop();
     await lab.close();
   }, limitMs);
+
+  test("rolls a failing upgrade back, also on the member that it has converted", async () => {
+    const { out, err } = await lab.keelson("cp-1", "upgrade", "--all", "--min-ready=2s", "--package", broken);
+    expect(err).toMatch(/was rolled back\. worker-1: kubelet keeps exiting/);
+    expect(out.match(/ready with 90\.0\.0/g)).toHaveLength(3);
+    expect(await readOn(lab, "cp-2", "/var/lib/keelson/logs/store.log")).toContain('"from":3,"to":4');
+    const isBack = async (): Promise<boolean> => {
+      const { machines } = JSON.parse((await lab.keelson("cp-1", "status", "--all", "--json")).out) as ClusterStatus;
+      return machines.filter(({ version, notReady }) => version === "0.8.0" && notReady.length === 0).length === 4;
+    };
+    await eventually("healthy machines with the earlier release", isBack, waitMs);
+  });
 
   test("gets no key while one machine has the earlier release", async () => {
     await keelson("cp-1", "upgrade", "--all", "--min-ready=2s", "--skip=worker-1", "--package", release);
