@@ -28,7 +28,7 @@ export const rightsBugs: readonly PlantedBug[] = [
     file: `${history}/reader.ts`,
     find: "[before, after].every((pod)",
     replace: "[after].every((pod)",
-    seed: 10,
+    seed: 1,
   },
   {
     name: "token-tells-of-hidden-changes",
@@ -104,6 +104,7 @@ export const rightsBugs: readonly PlantedBug[] = [
     file: `${apiserver}/past/rbac-periods.ts`,
     find: "resourceNames.has(name)",
     replace: "resourceNames.size < 0",
+    seed: 4,
   },
   {
     name: "account-inherits-its-name",
