@@ -40,6 +40,9 @@ const ownPaths = [
   "/var/log/pods",
 ];
 
+/** On the node's disk: what the node has in place of the data directory, with its keys and the store's files. */
+const dataDirCover = ".overlays/data-directory";
+
 /** Mounts of containers, snaps and the kernel, which hold nobody's data. */
 const transientTypes = /^(overlay|nsfs|tmpfs|squashfs|autofs|proc|sysfs|rpc_pipefs|fuse\..*)$/;
 
@@ -73,7 +76,15 @@ export function hostMountsOf(machine: NodeMachine, options: ClusterOptions, layo
     source: realpathSync(join(machine.dataDirectory, source)),
     target,
   });
+  // The default data directory of a checkout would be visible with the programs.
+  const dataDir = realpathSync(layout.dataDir);
+  const hidesDataDir =
+    unshared([dataDir]).length > 0 &&
+    real([...system, ...copied]).some((folder) => isWithin(dataDir, folder)) &&
+    !real(copied).some((folder) => isWithin(folder, dataDir));
+  mkdirSync(join(machine.dataDirectory, dataDirCover), { recursive: true });
   const mounts = [
+    ...(hidesDataDir ? [fromDisk(dataDirCover, dataDir)] : []),
     ...furtherLayers(real(system), unshared(copied)).map((path) =>
       atOwnPath(isDirectory(path) ? "overlay" : "read-only")(path),
     ),
