@@ -9,7 +9,7 @@ import { emptyBytes } from "@keelson/base";
 import { openStoreState, storedFormat } from "@keelson/etcd";
 import { loadSettings } from "@keelson/machine";
 import type { OrderedStorage } from "@keelson/ports";
-import { openState } from "@keelson/service-store/internal";
+import { openState } from "@keelson/service-store";
 import { expect, onTestFinished, test } from "vitest";
 import { loadIdentity } from "../../libs/installer/local/src/cluster-file.ts";
 import { changed, memberMeaning } from "./meaning.ts";

@@ -8,7 +8,7 @@ import { writeFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { changed, meaningOf } from "./meaning.ts";
 import { record } from "./record.ts";
-import { linesOf, recordedData, recordedSurfaces } from "./records.ts";
+import { linesOf, recordedData, recordedSurface } from "./records.ts";
 import { missing, surfaceOf } from "./surface.ts";
 import { upgrade } from "./upgrade.ts";
 
@@ -25,15 +25,11 @@ else throw new Error(`unknown flag ${flag}`);
 async function countLosses(): Promise<number> {
   const surface = await surfaceOf(root);
   const say = (line: string): void => void process.stdout.write(`${line}\n`);
-  let lost = 0;
-  for (const path of recordedSurfaces()) {
-    // What the private packages export is no promise.
-    const then = linesOf(path).filter((line) => !line.startsWith("export @keelson/"));
-    const gone = missing(then, surface);
-    lost += gone.length;
-    say(`${relative(import.meta.dirname, path)}: ${then.length - gone.length} of ${then.length} are there`);
-    for (const line of gone) say(`  missing: ${line}`);
-  }
+  const promised = linesOf(recordedSurface);
+  const gone = missing(promised, surface);
+  let lost = gone.length;
+  say(`interfaces: ${promised.length - gone.length} of ${promised.length} are there`);
+  for (const line of gone) say(`  missing: ${line}`);
   for (const folder of recordedData()) {
     const then = linesOf(join(folder, "meaning.txt"));
     const other = changed(then, await meaningOf(folder));

@@ -13,7 +13,7 @@ const keptOf = (record: string): readonly string[] => linesOf(join(import.meta.d
 test("every version since 0.2.0 has a record", () => {
   const changelog = readFileSync(join(import.meta.dirname, "../../CHANGELOG.md"), "utf8");
   const listed = [...changelog.matchAll(/^## (\d+\.\d+\.\d+)/gm)].map(([, version]) => version);
-  const files = ["surface.txt", "meaning.txt", "local-cluster.tar.gz", "control-plane.tar.gz"];
+  const files = ["meaning.txt", "local-cluster.tar.gz", "control-plane.tar.gz"];
   const unrecorded = [...new Set([productVersion, ...listed])]
     .filter((version) => version !== "0.1.0") // its record is that of format 2
     .filter((version) => !files.every((file) => existsSync(join(import.meta.dirname, `release-${version}`, file))));

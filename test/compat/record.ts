@@ -1,4 +1,4 @@
-// Records a release from its checkout: the interfaces that no earlier record has, and what a local cluster and a
+// Records a release from its checkout: its interfaces, and what a local cluster and a
 // control-plane machine of that release store.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -8,7 +8,7 @@ import { MachineLab, placeFlags } from "../fixtures/machines/machine-lab.ts";
 import { meaningOf } from "./meaning.ts";
 import { createShop, program, type Run } from "./programs.ts";
 import { recordHistory } from "./record-history.ts";
-import { linesOf, recordedSurfaces, releaseNetwork } from "./records.ts";
+import { recordedSurface, releaseNetwork } from "./records.ts";
 import { surfaceOf } from "./surface.ts";
 
 /** `checkout` has its dependencies installed. Returns the folder of the record. */
@@ -24,9 +24,7 @@ export async function record(checkout: string): Promise<string> {
   await recordMachine(keelson, folder);
   writeFileSync(join(folder, "meaning.txt"), `${(await meaningOf(folder)).join("\n")}\n`);
   // Last: this loads the checkout's copy of LMDB, after which ours reads wrong values.
-  const known = new Set(recordedSurfaces().flatMap(linesOf));
-  const added = (await surfaceOf(checkout)).filter((line) => !known.has(line));
-  writeFileSync(join(folder, "surface.txt"), `${added.join("\n")}\n`);
+  writeFileSync(recordedSurface, `${(await surfaceOf(checkout)).join("\n")}\n`);
   return folder;
 }
 

@@ -5,9 +5,8 @@ import { dirname, join } from "node:path";
 /** Of the address that the settings and certificates of a recorded machine name. */
 export const releaseNetwork = "127.9.22";
 
-export function recordedSurfaces(): readonly string[] {
-  return find("surface-*.txt", "release-*/surface.txt");
-}
+/** The interfaces of the last release, less those that the changelog gives an upgrade step for. */
+export const recordedSurface = join(import.meta.dirname, "surface.txt");
 
 /** The folders with stored data. */
 export function recordedData(): readonly string[] {

@@ -1,36 +1,29 @@
-// The public interfaces, as sorted lines of text: commands, flags, gRPC and event log messages, routes, metrics,
-// `keelson/client`, the types of the libraries and of commands' JSON, and the MCP tools.
+// What the manual shows of Keelson's own interfaces, as sorted lines of text: commands, flags, gRPC and event log messages, routes,
+// metrics, the types of the libraries and of commands' JSON, and the MCP tools. test/parity checks those of Kubernetes and etcd.
 import { execFile } from "node:child_process";
-import { existsSync, globSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import protobuf from "protobufjs";
 import type { Command } from "../../services/cli/src/command.ts";
-import { exportsOf, interfaceOf } from "./exports.ts";
 import { mcpToolsOf } from "./mcp-tools.ts";
 import { shapesOf } from "./shapes.ts";
 
 /** `root` is a checkout with its dependencies installed. */
 export async function surfaceOf(root: string): Promise<readonly string[]> {
   // The first part starts the services, which load while this process reads the sources.
-  const parts = [serviceFlags, protos, kinds, metrics, clientLibrary, shapesOf, commands, ownRoutes];
+  const parts = [serviceFlags, protos, metrics, shapesOf, commands, ownRoutes, mcpToolsOf];
   const lines = (await Promise.all(parts.map(async (part) => part(root)))).flat();
-  if (lines.includes("command keelson mcp")) lines.push(...(await mcpToolsOf(root)));
   return [...new Set(lines)].sort();
 }
 
-/** What `then` had and `now` lacks. A function may need fewer arguments and take more, and an optional result may become certain. */
+/** What `then` had and `now` lacks. An argument may become optional, and an optional result certain. */
 export function missing(then: readonly string[], now: readonly string[]): readonly string[] {
   const known = new Set(now);
-  const functionsNow = new Map(now.map(splitCounts));
   return then.filter((line) => {
     if (known.has(line) || known.has(line.replace(" may be ", " is "))) return false;
-    if (line.includes(" requires {")) return !now.some((other) => requiresNoMore(other, line));
-    const [name, counts] = splitCounts(line);
-    const [needed = 0, taken = Infinity] = numbers(counts);
-    const [neededNow = Infinity, takenNow = Infinity] = numbers(functionsNow.get(name) ?? "");
-    return neededNow > needed || takenNow < taken;
+    return !line.includes(" requires {") || !now.some((other) => requiresNoMore(other, line));
   });
 }
 
@@ -40,17 +33,8 @@ function requiresNoMore(now: string, then: string): boolean {
   return path === pathThen && names.split(",").every((name) => name === "" || namesThen.split(",").includes(name));
 }
 
-function splitCounts(line: string): readonly [name: string, counts: string] {
-  const [, name = line, counts = ""] = /^(export .* function [\w.]+) (\d+\.\.\d*)$/.exec(line) ?? [];
-  return [name, counts];
-}
-
-function numbers(counts: string): readonly number[] {
-  return counts.split("..").flatMap((word) => (word === "" ? [] : [Number(word)]));
-}
-
 async function commands(root: string): Promise<readonly string[]> {
-  const all = (await exported<readonly Command[]>(join(root, "services/cli/src/catalogue.ts"), "commands")) ?? [];
+  const all = await exported<readonly Command[]>(join(root, "services/cli/src/catalogue.ts"), "commands");
   const lines = all.map(async ({ name, help, flags }) => [
     `command keelson ${name}`,
     // `chaos` is a program of its own, which prints its own help.
@@ -88,14 +72,12 @@ async function ownRoutes(root: string): Promise<readonly string[]> {
   const lines: string[] = [];
   for (const [prefix, file, name] of tables) {
     const table = await exported<{ keys(): Iterable<string> }>(join(root, "services/apiserver/src", file), name);
-    for (const key of table?.keys() ?? []) lines.push(`${prefix} ${key}`);
+    for (const key of table.keys()) lines.push(`${prefix} ${key}`);
   }
   return lines;
 }
 
-/** Undefined for a release without that module. */
-async function exported<T>(path: string, name: string): Promise<T | undefined> {
-  if (!existsSync(path)) return undefined;
+async function exported<T>(path: string, name: string): Promise<T> {
   const value = ((await import(pathToFileURL(path).href)) as Readonly<Record<string, T>>)[name];
   if (value === undefined) throw new Error(`${path} does not export ${name}`);
   return value;
@@ -103,8 +85,7 @@ async function exported<T>(path: string, name: string): Promise<T | undefined> {
 
 function protos(root: string): readonly string[] {
   const all = new protobuf.Root();
-  // What containers' runtimes and others define is theirs to keep.
-  for (const file of globSync("proto/{etcd,keelson}/**/*.proto", { cwd: root }))
+  for (const file of globSync("proto/keelson/**/*.proto", { cwd: root }))
     protobuf.parse(readFileSync(join(root, file), "utf8"), all, { keepCase: true });
   const lines: string[] = [];
   const visit = (scope: protobuf.NamespaceBase): void => {
@@ -124,23 +105,6 @@ function protos(root: string): readonly string[] {
   return lines;
 }
 
-type KindRow = Readonly<Record<"group" | "version" | "resource" | "kind", string>> & {
-  readonly verbs: readonly string[];
-  readonly subresources: readonly { readonly name: string }[];
-};
-
-function kinds(root: string): readonly string[] {
-  const [table = ""] = globSync("libs/**/api/data/kinds.json", { cwd: root });
-  const rows = JSON.parse(readFileSync(join(root, table), "utf8")) as readonly KindRow[];
-  return rows.flatMap(({ group, version, resource, kind, verbs, subresources }) => {
-    const path = `${group === "" ? "api" : `apis/${group}`}/${version}/${resource}`;
-    return [
-      ...verbs.map((verb) => `route ${verb} ${path} ${kind}`),
-      ...subresources.map(({ name }) => `route ${path}/${name}`),
-    ];
-  });
-}
-
 const metricPrefixes =
   `aggregator apiserver container_cpu container_memory container_start dns etcd grpc hollow ingress keelson
   kubelet kubeproxy kubernetes leader_election machine node_cpu node_memory nodejs pod_cpu pod_memory prober process
@@ -154,16 +118,4 @@ function metrics(root: string): readonly string[] {
     .flatMap((path) =>
       [...readFileSync(join(root, path), "utf8").matchAll(pattern)].map(([, name]) => `metric ${name}`),
     );
-}
-
-type Manifest = { readonly name: string; readonly exports?: Readonly<Record<string, unknown>> };
-
-/** `keelson/client`, at the source of the file that the npm package names. */
-function clientLibrary(root: string): readonly string[] {
-  const { exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as Manifest;
-  const built = (exports?.["./client"] as { readonly default: string } | undefined)?.default;
-  if (built === undefined) return [];
-  const entry = join(root, built.replace("./dist/", "").replace(/\.js$/, ".ts"));
-  const methods = interfaceOf(join(dirname(entry), "store-client.ts"), "StoreClient");
-  return [...exportsOf(entry), ...methods].map((line) => `export keelson/client ${line}`);
 }
