@@ -1,7 +1,7 @@
 // What a scenario is and what it may do: data for the list, and one function that injects the faults while traffic
 // runs. The runner starts the cluster, the traffic, the checkers and the report around it.
 import type { Prng } from "@keelson/base";
-import type { ChartMark } from "@keelson/operator-chaos/internal";
+import type { ChartMark } from "@keelson/operator-chaos";
 import type { Mirror } from "./checkers/mirrors.ts";
 import type { ApplicationCluster } from "./cluster/application-cluster.ts";
 import type { FeedPipeline } from "./cluster/feed-pipeline.ts";

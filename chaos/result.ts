@@ -1,5 +1,5 @@
 // The options and the result of one scenario run.
-import type { ChartCall } from "@keelson/operator-chaos/internal";
+import type { ChartCall } from "@keelson/operator-chaos";
 import type { ApplicationClusterOptions } from "./cluster/application-cluster.ts";
 import type { Mark, Recovery, Scenario, Violation } from "./contract.ts";
 

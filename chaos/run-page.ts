@@ -1,5 +1,5 @@
 // The report of one run as a self-contained HTML page.
-import { badge, chart, markup, type Markup, page, table } from "@keelson/operator-chaos/internal";
+import { badge, chart, markup, type Markup, page, table } from "@keelson/operator-chaos";
 import type { RunContext } from "./report.ts";
 import { missedObjectives, type RunResult, timesOf } from "./result.ts";
 import { inconclusiveReasons, type Verdict } from "./verdict.ts";

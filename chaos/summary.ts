@@ -2,7 +2,7 @@
 // recovery, and overall verdict.
 import { machine, minutes, type Run } from "./campaign.ts";
 import type { Scenario } from "./contract.ts";
-import { badge, markup, page, table } from "@keelson/operator-chaos/internal";
+import { badge, markup, page, table } from "@keelson/operator-chaos";
 import { timesOf, type Times } from "./result.ts";
 import { outcomes, overallOutcome, type Verdict } from "./verdict.ts";
 

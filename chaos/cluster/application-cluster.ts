@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, assert } from "@keelson/base";
-import { createAuthority, issueCertificate } from "@keelson/pki";
+import { createCa, issueCertificate } from "@keelson/pki";
 import { rank } from "../../services/kube-proxy/src/announcer/election.ts";
 import { eventually } from "../../test/e2e/local-cluster.ts";
 import { whyNoMachine } from "../../test/e2e/offline-machine.ts";
@@ -209,7 +209,7 @@ export class ApplicationCluster {
   }
 
   async #deploy(): Promise<void> {
-    const ca = await createAuthority("application");
+    const ca = await createCa("application");
     const name = "extension.default.svc";
     const { certificate, key } = await issueCertificate(ca, { commonName: name, usage: ["server"], dnsNames: [name] });
     mkdirSync(this.#shared);

@@ -2,7 +2,7 @@
 // as a renewal tool would.
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createAuthority, issueCertificate, type KeyPair } from "@keelson/pki";
+import { createCa, issueCertificate, type KeyPair } from "@keelson/pki";
 import type { TlsMaterial } from "@keelson/ports";
 import { mutualTlsFlags, type TlsFiles } from "../../test/harness/store-members.ts";
 
@@ -20,7 +20,7 @@ export class StoreCertificates {
   /** Issues new leaf certificates with this lifetime. The CA is created once. */
   async issue(validMs: number): Promise<void> {
     mkdirSync(this.#directory, { recursive: true });
-    this.#ca ??= await createAuthority("chaos-ca");
+    this.#ca ??= await createCa("chaos-ca");
     this.#write("ca.crt", this.#ca.certificate);
     for (const leaf of leaves) {
       const pair = await issueCertificate(this.#ca, {

@@ -6,7 +6,7 @@ import { createNodeClock, readTextFile } from "@keelson/adapters/node";
 import { type JsonObject, objectsAt } from "@keelson/api";
 import { AppError, type Prng } from "@keelson/base";
 import { ApiTransport, hasStatus, loadKubeconfig } from "@keelson/control";
-import type { ChartCall } from "@keelson/operator-chaos/internal";
+import type { ChartCall } from "@keelson/operator-chaos";
 
 const pauseMs = 50;
 /** Enough that most objects are written once in a round, so that a later change does not hide a missed one. */

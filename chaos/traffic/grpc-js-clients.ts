@@ -2,7 +2,7 @@
 // HTTP/2 or protobuf code with the store, so a mistake that Keelson's client and server have in common shows here.
 import { createExternalGrpcClient } from "@keelson/adapters/grpc-js";
 import { type RpcChannel, RpcError, rpcStatus, type TlsMaterial } from "@keelson/ports";
-import { etcdApi } from "@keelson/wire/internal";
+import { etcdApi } from "@keelson/wire/reflection";
 import type { StoreAccess } from "./history.ts";
 
 export type GrpcJsTargets = {

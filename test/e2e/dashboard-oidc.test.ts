@@ -6,7 +6,7 @@ import type { IncomingMessage } from "node:http";
 import { createServer } from "node:https";
 import { text } from "node:stream/consumers";
 import { serveDashboard } from "@keelson/dashboard";
-import { createAuthority, issueCertificate } from "@keelson/pki";
+import { createCa, issueCertificate } from "@keelson/pki";
 import { expect, test } from "vitest";
 import { chromiumPath, launchBrowser } from "./browser.ts";
 import { temporaryDirectory } from "./local-cluster.ts";
@@ -19,7 +19,7 @@ test.skipIf(chromiumPath() === undefined)(
   "signs in with a code and PKCE, and refreshes an expired token (needs chromium)",
   async () => {
     await using cleanup = new AsyncDisposableStack();
-    const authority = await createAuthority("test");
+    const authority = await createCa("test");
     const pair = await issueCertificate(authority, {
       commonName: "server",
       addresses: ["127.0.0.1"],

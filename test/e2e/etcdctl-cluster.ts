@@ -4,7 +4,7 @@ import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createAuthority, issueCertificate, type KeyPair } from "@keelson/pki";
+import { createCa, issueCertificate, type KeyPair } from "@keelson/pki";
 import { endProcess } from "../harness/end-process.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { type Flags, loopbackUrls, type MemberUrls, mutualTlsFlags, StoreMembers } from "../harness/store-members.ts";
@@ -62,7 +62,7 @@ export class Certificates {
 
   static async create(directory: string, users: readonly string[]): Promise<Certificates> {
     mkdirSync(directory, { recursive: true });
-    const authority = await createAuthority("etcdctl test");
+    const authority = await createCa("etcdctl test");
     const made = new Certificates(directory, authority);
     writeFileSync(made.file("ca.crt"), authority.certificate);
     for (const commonName of ["server", ...users]) await made.issue(commonName);

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { createNodeClock, createNodeHttpClient } from "@keelson/adapters";
 import { must } from "@keelson/base";
 import { ApiTransport, parseKubeconfig } from "@keelson/control";
-import { Ledger, type LedgerFinding, type LedgerVerdict, readChanges } from "@keelson/operator-chaos/internal";
+import { Ledger, type LedgerFinding, type LedgerVerdict, readChanges } from "@keelson/operator-chaos";
 
 /** A finding about one request has that request's wall times. */
 export type TimedVerdict = Omit<LedgerVerdict, "findings"> & {

@@ -6,7 +6,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterStatus } from "@keelson/machine";
-import type { LedgerVerdict } from "@keelson/operator-chaos/internal";
+import type { LedgerVerdict } from "@keelson/operator-chaos";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { readOn } from "../fixtures/machines/flag-files.ts";
 import { adminKubeconfig, Lab, outputOf } from "../fixtures/machines/lab.ts";

@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import type { ChartRequest } from "@keelson/plan/internal";
+import type { ChartRequest } from "@keelson/plan";
 import { responseOf } from "@keelson/plan/testing";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { sourceFor } from "../../services/cli/src/plan/helm/chart-sources.ts";

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "@keelson/client";
 import { decodeMessage, type DnsRecord, encodeMessage, headerFlag, recordType } from "@keelson/dns";
-import { createAuthority, issueCertificate } from "@keelson/pki";
+import { createCa, issueCertificate } from "@keelson/pki";
 import { storeMain } from "../harness/store-members.ts";
 
 const domain = "store.test";
@@ -46,7 +46,7 @@ function file(name: string, text: string): string {
   return path;
 }
 
-const authority = await createAuthority("dns");
+const authority = await createCa("dns");
 const ca = file("ca.crt", authority.certificate);
 const processes = await Promise.all(
   members.map(async ({ name, host, address }) => {

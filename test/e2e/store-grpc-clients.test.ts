@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { rpcStatus } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
-import { reflectionpb } from "@keelson/wire/internal";
+import { reflectionpb } from "@keelson/wire/reflection";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { repository } from "../static/docs/documents.ts";
 import { onPath, runCommand } from "./local-cluster.ts";

@@ -6,7 +6,7 @@ import { createGrpcClient } from "@keelson/adapters/grpc";
 import { must, utf8 } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
 import { parseStoreUrl } from "@keelson/replication";
-import { importClient } from "@keelson/service-store/internal";
+import { importClient } from "@keelson/service-store";
 import { firstIdentity, identityFile } from "@keelson/service-store/member";
 import { etcdserverpb } from "@keelson/wire";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";

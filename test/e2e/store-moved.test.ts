@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text, utf8 } from "@keelson/base";
-import { createAuthority, issueCertificate, type KeyPair } from "@keelson/pki";
+import { createCa, issueCertificate, type KeyPair } from "@keelson/pki";
 import { etcdserverpb } from "@keelson/wire";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { freePorts } from "../harness/free-ports.ts";
@@ -16,7 +16,7 @@ let authority: KeyPair;
 
 beforeAll(async () => {
   store = new StoreProcesses(await freePorts(24), {});
-  authority = await createAuthority("moved");
+  authority = await createCa("moved");
 }, 60_000);
 
 afterAll(async () => {

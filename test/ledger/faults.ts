@@ -1,7 +1,7 @@
 // The ledger on real processes: each round injects every fault once, one after the other, under all workloads.
 import { setTimeout as sleep } from "node:timers/promises";
 import { createPrng, type Prng } from "@keelson/base";
-import { workloadNames } from "@keelson/operator-chaos/internal";
+import { workloadNames } from "@keelson/operator-chaos";
 import { ControlPlane, members, pauseProcess, type Programs } from "./control-plane.ts";
 import { apiservers, type TrafficResult, underTraffic } from "./traffic.ts";
 

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeClock, createNodeHttpClient } from "@keelson/adapters";
 import { connect } from "@keelson/client";
 import { ApiTransport, createApiClient } from "@keelson/control";
-import { Ledger, type LedgerVerdict, readChanges, type WorkloadName } from "@keelson/operator-chaos/internal";
+import { Ledger, type LedgerVerdict, readChanges, type WorkloadName } from "@keelson/operator-chaos";
 import type { ControlPlane } from "./control-plane.ts";
 
 export type Traffic = { readonly seed: number; readonly workloads: readonly WorkloadName[] };

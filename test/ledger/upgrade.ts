@@ -1,7 +1,7 @@
 // A rolling upgrade from an earlier release and a rollback, under the ledger's traffic. As on machines, a member and the
 // API server beside it are replaced together. The members' hashes are compared after every step.
 import { setTimeout as sleep } from "node:timers/promises";
-import type { WorkloadName } from "@keelson/operator-chaos/internal";
+import type { WorkloadName } from "@keelson/operator-chaos";
 import { ControlPlane, members, type Programs, programsIn } from "./control-plane.ts";
 import { apiservers, hashProblems, type TrafficResult, underTraffic } from "./traffic.ts";
 

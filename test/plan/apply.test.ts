@@ -8,7 +8,7 @@ import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { fieldAt, type JsonObject } from "@keelson/api";
 import { createPrng } from "@keelson/base";
-import { scenarioOf } from "@keelson/plan/internal";
+import { scenarioOf } from "@keelson/plan";
 import { deployment, forbidding, type Manifest, manifest, patched, startMemoryCluster } from "@keelson/plan/testing";
 import { expect, onTestFinished, test } from "vitest";
 import { onPath, runCommand, temporaryDirectory } from "../e2e/local-cluster.ts";

@@ -14,7 +14,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { memorySettingsOfService } from "@keelson/adapters/memory/internal";
+import { memorySettingsOfService } from "@keelson/adapters/memory";
 import { type Architecture, architectureHere } from "@keelson/images";
 import { packagedFolder, packagedUnit, packagedUnitText } from "@keelson/machine";
 import { libraryVersions } from "../binaries.ts";

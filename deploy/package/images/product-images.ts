@@ -2,7 +2,7 @@
 // There is no shell in them.
 import { readFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { memorySettings } from "@keelson/adapters/memory/internal";
+import { memorySettings } from "@keelson/adapters/memory";
 import {
   type Architecture,
   directory,

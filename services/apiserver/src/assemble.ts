@@ -31,7 +31,7 @@ import { PastStore } from "./history/past-store.ts";
 import { uuid } from "./ids.ts";
 import { metricsFreshMs } from "./limits.ts";
 import { NodeSummaries } from "./metrics-api/node-summaries.ts";
-import { ObservedGrants } from "./past/observed-grants.ts";
+import { ObservedGrants } from "./auth/observed-grants.ts";
 import { RbacHistory } from "./past/rbac-history.ts";
 import { createHooks } from "./registry/hooks.ts";
 import { SharedFrames } from "./rest/shared-frames.ts";

@@ -3,14 +3,16 @@
 import { ipFamily } from "@keelson/api";
 import { nodeProxyAddressOf, nodeProxyFlags } from "@keelson/control/avoided-nodes";
 import type { ClientTls, TlsMaterial } from "@keelson/ports";
-import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import {
+  type ComponentDescription,
   type EventLogAccess,
   eventLogAccessOf,
   eventLogFlags,
+  flagsHelp,
+  type FlagSpec,
   flagTexts,
-  type ComponentDescription,
-} from "@keelson/process/internal";
+  parseFlags,
+} from "@keelson/process";
 import {
   type AdmissionConfig,
   admissionConfigOf,

@@ -1,6 +1,6 @@
 // Entry point of keelson-apiserver.
 import { hostname } from "node:os";
-import { memorySettings, tuneProgram } from "@keelson/adapters/memory/internal";
+import { memorySettings, tuneProgram } from "@keelson/adapters/memory";
 import { runMain } from "@keelson/adapters/node";
 import { kubernetesGitVersion } from "@keelson/base";
 import { apiserverHelp, parseApiserverConfig } from "./config.ts";

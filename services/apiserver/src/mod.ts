@@ -1,5 +1,5 @@
 // The API server's public interface: its configuration and its service.
-export type { ApiserverConfig, ApiserverConfigResult } from "./config.ts";
+export type { ApiserverConfig } from "./config.ts";
 export { apiserverHelp, parseApiserverConfig } from "./config.ts";
 export type { WatchCache } from "./cache/watch-cache.ts";
 export type { InMemoryServer, StoredChange } from "./in-memory/in-memory-server.ts";
@@ -11,6 +11,6 @@ export { createBackupServer, createRecordedServer } from "./recorded/offline-ser
 export type { RecordingSource } from "./recorded/recording-server.ts";
 export { createRecordingServer } from "./recorded/recording-server.ts";
 export type { Recording } from "./recorded/recorded-store.ts";
-export type { ApiserverSecrets, ApiserverService } from "./service.ts";
+export type { ApiserverService } from "./service.ts";
 export { createApiserverService } from "./service.ts";
-export type { ApiserverWorld, LocalStore, TokenKeys } from "./world.ts";
+export type { LocalStore, TokenKeys } from "./world.ts";

@@ -1,8 +1,13 @@
 // The API server on the Node.js adapters, for `main.ts` and for programs that hold one in their own process.
 import { createNodeCiphers } from "@keelson/adapters/ciphers";
 import { createGrpcClient } from "@keelson/adapters/grpc";
-import { compressGzip, compressGzipPieces, createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
-import { GzipStream } from "@keelson/adapters/internal";
+import {
+  compressGzip,
+  compressGzipPieces,
+  createNodeHttpClient,
+  createNodeHttpServer,
+  GzipStream,
+} from "@keelson/adapters/http";
 import { createJwtKeys, verifyJwt, verifySignature } from "@keelson/adapters/tokens";
 import {
   createNodeNames,
@@ -15,8 +20,7 @@ import {
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { must } from "@keelson/base";
 import { followAvoidedNodes } from "@keelson/control/avoided-nodes";
-import { createNamedClient } from "@keelson/feeds";
-import { traceStoreClient } from "@keelson/feeds/internal";
+import { createNamedClient, traceStoreClient } from "@keelson/feeds";
 import { watchCertificates } from "@keelson/process";
 import { parseTokenFile } from "./auth/authenticate.ts";
 import type { ApiserverConfig } from "./config.ts";

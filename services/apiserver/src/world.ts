@@ -16,7 +16,7 @@ import type {
   Scope,
   Telemetry,
 } from "@keelson/ports";
-import type { ZPages } from "@keelson/process/internal";
+import type { ZPages } from "@keelson/process";
 import type { RevisionRecord } from "@keelson/wire";
 
 /** Keys of the service-account issuer. */

@@ -1,7 +1,6 @@
 // What `keelson init` tells the owner of a new cluster about its backups. It names files, and never shows the passphrase.
-import type { MachineFiles } from "@keelson/machine";
-import { defaultBackupDirectory } from "@keelson/machine/backup/internal";
-import { backupPassphraseFile } from "@keelson/machine/internal";
+import { backupPassphraseFile, type MachineFiles } from "@keelson/machine";
+import { defaultBackupDirectory } from "@keelson/machine/backup";
 
 export type BackupAdvice = {
   /** Where each control plane saves the default backups. */

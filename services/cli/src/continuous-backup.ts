@@ -48,7 +48,11 @@ export function claimsLocation(values: FlagValues<typeof continuousFlags>): bool
 const idWait = { tries: 100, everyMs: 100 };
 
 /** `ownPassphrase` is called if the user has given none. Throws AppError `cli.usage` or `backup.*`. */
-export function settingsOf(values: FlagValues<typeof continuousFlags>, env: CommandContext["env"], ownPassphrase?: () => string | undefined): ContinuousSettings {
+export function settingsOf(
+  values: FlagValues<typeof continuousFlags>,
+  env: CommandContext["env"],
+  ownPassphrase?: () => string | undefined,
+): ContinuousSettings {
   if (values.to === undefined) throw usage(["specify the location with --to"]);
   if (values.keep < keepMsMin) throw usage(["--keep must be a duration of at least 1h, such as 30d"]);
   const location = parseLocation(values.to, values, env);

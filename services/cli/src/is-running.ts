@@ -7,7 +7,7 @@ export async function isRunning(dataDir: string): Promise<boolean> {
 }
 
 /** Undefined when there is none. */
-export function currentReport(socket: string): Promise<ClusterReport | undefined> {
+function currentReport(socket: string): Promise<ClusterReport | undefined> {
   return ask<ClusterReport>(socket, "/cluster", ["control.not-running"]);
 }
 

@@ -36,7 +36,7 @@ async function main(words: readonly string[]): Promise<number> {
   if (/^--?version$|^version$/.test(argv[0] ?? "")) {
     const stray = words.find((word) => word !== argv[0] && !isHelpFlag(word));
     if (stray !== undefined) throw new AppError("cli.usage", `version takes no arguments: ${printable(stray)}`);
-    if (isUnpackedRelease) await (await import("@keelson/machine/internal")).checkUnpackedRelease();
+    if (isUnpackedRelease) await (await import("@keelson/machine")).checkUnpackedRelease();
     context.out(`keelson ${productVersion}\n`);
     return 0;
   }

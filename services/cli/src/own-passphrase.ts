@@ -3,9 +3,8 @@ import { accessSync, constants, existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { readPassphrase } from "@keelson/backup";
-import { machineAt, machineFiles } from "@keelson/machine";
-import { newBackupPassphrase } from "@keelson/machine/backup/internal";
-import { backupPassphraseFile } from "@keelson/machine/internal";
+import { backupPassphraseFile, machineAt, machineFiles } from "@keelson/machine";
+import { newBackupPassphrase } from "@keelson/machine/backup";
 import { layoutOf, usualDataDir } from "@keelson/supervisor";
 
 export type OwnPassphrase = { readonly file: string; readonly passphrase: string };

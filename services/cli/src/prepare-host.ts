@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { AppError } from "@keelson/base";
-import { missingPackages, packageRoot, whySimulated } from "@keelson/local/internal";
+import { missingPackages, packageRoot, whySimulated } from "@keelson/local";
 import type { UpRequest } from "@keelson/local/up";
 import { findProgram } from "@keelson/supervisor";
 import type { CommandContext } from "./command.ts";

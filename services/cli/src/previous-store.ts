@@ -8,13 +8,8 @@ import { createNodeDisk, lockDirectory } from "@keelson/adapters/node";
 import { type BackupContents, ensureDirectory, openStorage, saveBackup } from "@keelson/backup";
 import { AppError, messageOf, must } from "@keelson/base";
 import { loadSettings, type MachineFiles, machineManifest, type Restored } from "@keelson/machine";
-import {
-  backupOfPreviousStore,
-  clusterPassphrase,
-  previousManifest,
-  previousStores,
-} from "@keelson/machine/backup/internal";
-import { applyWholeLog, openState } from "@keelson/service-store/internal";
+import { backupOfPreviousStore, clusterPassphrase, previousManifest, previousStores } from "@keelson/machine/backup";
+import { applyWholeLog, openState } from "@keelson/service-store";
 import { snapshotOfState } from "./scratch-member.ts";
 
 /** For the end of a restore, which has succeeded whatever happens here. The restore holds the folder's lock. */

@@ -4,8 +4,13 @@ import type { BackupManifest } from "@keelson/backup";
 import { assert, concatBytes, prefixEnd, utf8 } from "@keelson/base";
 import { keyringFileName } from "@keelson/components/encryption";
 import type { StoreState } from "@keelson/etcd";
-import { checkBackedUpFiles, encryptionFlag } from "@keelson/machine";
-import { checkStoredObjects, type ClusterCheck, flagFileProblems } from "@keelson/machine/internal";
+import {
+  checkBackedUpFiles,
+  checkStoredObjects,
+  type ClusterCheck,
+  encryptionFlag,
+  flagFileProblems,
+} from "@keelson/machine";
 import type { StoredValue } from "@keelson/service-apiserver/check-files";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
 
@@ -30,7 +35,11 @@ export async function checkRestoredCluster(
   const problems = [...ofManifest.problems, ...(await flagFileProblems(files))];
   const count = new Set(files.map(({ path }) => path)).size;
   const complete = `the backup has the cluster's keys${count === 0 ? "" : `, and the ${count === 1 ? "file" : `${count} files`} that its flags name`}`;
-  const ofObjects = await checkStoredObjects(files.find(({ flag }) => flag === encryptionFlag)?.content, entries, keyring);
+  const ofObjects = await checkStoredObjects(
+    files.find(({ flag }) => flag === encryptionFlag)?.content,
+    entries,
+    keyring,
+  );
   return {
     proved: [...(problems.length + ofManifest.unknown.length === 0 ? [complete] : []), ...ofObjects.proved],
     problems: [...problems, ...ofObjects.problems],

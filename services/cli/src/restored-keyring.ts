@@ -4,9 +4,15 @@ import { join } from "node:path";
 import { openLmdbStorage } from "@keelson/adapters/lmdb";
 import { type BackupManifest, fileError } from "@keelson/backup";
 import { documentText } from "@keelson/base";
-import { type Keyring, keyringFileName, mergeKeyrings, parseKeyring, renderKeyring } from "@keelson/components/encryption";
+import {
+  type Keyring,
+  keyringFileName,
+  mergeKeyrings,
+  parseKeyring,
+  renderKeyring,
+} from "@keelson/components/encryption";
 import { createStoreState } from "@keelson/etcd";
-import { checkStoredObjects, type ClusterCheck } from "@keelson/machine/internal";
+import { checkStoredObjects, type ClusterCheck } from "@keelson/machine";
 import type { FlagSpec } from "@keelson/process";
 import { entriesOf } from "./restored-cluster.ts";
 

@@ -43,7 +43,9 @@ export const passphraseOfFlag = {
 
 export type BackupRequest = {
   readonly location: string;
-  readonly values: SourceRequest["values"] & ClusterFlags & Partial<FlagValues<typeof momentFlags & typeof skipHistoryFlag>>;
+  readonly values: SourceRequest["values"] &
+    ClusterFlags &
+    Partial<FlagValues<typeof momentFlags & typeof skipHistoryFlag>>;
   readonly env: CommandContext["env"];
   /** Where the files are written; a temporary directory by default. */
   readonly directory?: string;
@@ -68,7 +70,14 @@ export function sourceRequestOf({ location, values, env }: BackupRequest): Sourc
   const moment = values.to === undefined ? undefined : momentOf(values.to);
   const own = env["KEELSON_BACKUP_PASSPHRASE"] === undefined ? findPassphraseFile(values) : undefined;
   const withPassphrase = { ...values, "passphrase-file": values["passphrase-file"] ?? own };
-  return { location, values: withPassphrase, env, moment, timeline: values.timeline, skipHistory: values["skip-history"] };
+  return {
+    location,
+    values: withPassphrase,
+    env,
+    moment,
+    timeline: values.timeline,
+    skipHistory: values["skip-history"],
+  };
 }
 
 export function scratchDirectoryOf({ directory, env }: BackupRequest): string {

@@ -2,8 +2,7 @@
 // flags that have no effect here are accepted with a warning.
 import { leaderFlags, parseLeaderFlags, type LeaderConfig } from "@keelson/control";
 import type { AutoscalerOptions, LoadBalancerOptions, NodeIpamOptions } from "@keelson/controllers";
-import { flagsHelp, type FlagSpec } from "@keelson/process";
-import { type ComponentDescription, flagTexts } from "@keelson/process/internal";
+import { type ComponentDescription, flagsHelp, type FlagSpec, flagTexts } from "@keelson/process";
 import { autoscalerFlags, readAutoscalerFlags } from "./autoscaler-flags.ts";
 import { controllerManagerConfigz } from "./configz.ts";
 import { controllerNames, controllersDisabledByDefault } from "./controllers.ts";

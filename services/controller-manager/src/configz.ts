@@ -1,6 +1,6 @@
 // The controller manager's /configz: the settings that have an effect, under the names of upstream's configuration.
 import { formatDuration } from "@keelson/base";
-import { leaderElectionConfigz } from "@keelson/control/internal";
+import { leaderElectionConfigz } from "@keelson/control";
 import type { ControllerManagerConfig } from "./config.ts";
 
 export function controllerManagerConfigz(config: ControllerManagerConfig): object {

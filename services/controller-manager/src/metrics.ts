@@ -1,10 +1,13 @@
 // Upstream's metrics of single controllers. Plans are pure, so counters come from the control loop, and gauges are
 // computed from the informers when they are scraped.
-import { type ResourceResourceClaim as ResourceClaim, resources, scaledValue } from "@keelson/api";
-import { isExtendedResourceClaim } from "@keelson/api/internal";
-import type { Informers } from "@keelson/control";
-import type { ControlLoopObserver } from "@keelson/control/internal";
-import { podClaimAnnotation } from "@keelson/controllers/internal";
+import {
+  isExtendedResourceClaim,
+  type ResourceResourceClaim as ResourceClaim,
+  resources,
+  scaledValue,
+} from "@keelson/api";
+import type { ControlLoopObserver, Informers } from "@keelson/control";
+import { podClaimAnnotation } from "@keelson/controllers";
 import type { Gauge, Metrics } from "@keelson/ports";
 
 const countingSkips = ["daemonset", "horizontal-pod-autoscaler", "job", "replicaset", "statefulset"];

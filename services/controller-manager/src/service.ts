@@ -2,17 +2,17 @@
 import { bootstrapTokens, resources, type ControllerSpec } from "@keelson/api";
 import { productVersion } from "@keelson/base";
 import {
+  type ControlLoopWorld,
   createDecisionLog,
   createLeaderService,
   declareInformers,
-  runController,
-  type ControlLoopWorld,
   type Informers,
   type LeaderService,
   type LeaderTools,
   type LeaderWorld,
+  reportInformerRevisions,
+  runController,
 } from "@keelson/control";
-import { reportInformerRevisions } from "@keelson/control/internal";
 import type { HmacSha256 } from "@keelson/controllers";
 import type { CertificateAuthority, Scope } from "@keelson/ports";
 import { AccessReviews } from "./access-reviews.ts";

@@ -1,5 +1,4 @@
 // The dashboard's server.
-export type { OidcOptions } from "./server/oidc.ts";
 export type { Dashboard, DashboardOptions } from "./server/serve.ts";
 export { serveDashboard } from "./server/serve.ts";
 export { newKey } from "./server/users.ts";

@@ -5,7 +5,7 @@ import { AppError } from "@keelson/base";
 import type { Logger } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
 
-export const controllerName = "keelson.dev/ingress";
+const controllerName = "keelson.dev/ingress";
 const defaultAnnotation = "ingressclass.kubernetes.io/is-default-class";
 
 export function isOurs({ metadata, spec }: Ingress, classes: readonly IngressClass[]): boolean {

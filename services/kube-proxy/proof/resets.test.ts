@@ -2,8 +2,7 @@
 // returns. The test gives the verdicts, so it need not wait for them.
 //
 //   pod, outside ── near ── far        `near` runs the resetter. `far` is lost, and holds its pods' addresses itself.
-import { createNodeTcpChallenges } from "@keelson/adapters/internal";
-import { createNodeClock } from "@keelson/adapters/node";
+import { createNodeClock, createNodeTcpChallenges } from "@keelson/adapters/node";
 import type { ProbeAnswer } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { silentTelemetry } from "@keelson/sim";

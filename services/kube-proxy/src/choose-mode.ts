@@ -1,6 +1,6 @@
 // Selects the proxy mode for this node.
 import { AppError } from "@keelson/base";
-import { removeResetTable } from "@keelson/netrules/internal";
+import { removeResetTable } from "@keelson/netrules";
 import { guardInput } from "./announcer/input-guard.ts";
 import type { ProxyConfig } from "./config.ts";
 import type { Forwarder } from "./forwarder.ts";

@@ -2,8 +2,7 @@
 import { isCidr } from "@keelson/api";
 import { formatDuration, messageOf } from "@keelson/base";
 import { clientFlags, parseClientFlags } from "@keelson/control";
-import { flagsHelp, type FlagSpec, type FlagValues } from "@keelson/process";
-import { type ComponentDescription, flagTexts } from "@keelson/process/internal";
+import { type ComponentDescription, flagsHelp, type FlagSpec, flagTexts, type FlagValues } from "@keelson/process";
 import { readProxyFile, type FileSettings, type LoadFile } from "./config-file.ts";
 import type { ProxyMode } from "./forwarder.ts";
 import { resetAfterMsDefault, resetAfterMsMin } from "./reachability/limits.ts";

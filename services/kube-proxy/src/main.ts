@@ -1,7 +1,6 @@
 // Entry point of keelson-proxy.
 import { hostname } from "node:os";
 import { createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
-import { createNodeTcpChallenges } from "@keelson/adapters/internal";
 import {
   createNodeConnections,
   createNodeDatagrams,
@@ -9,6 +8,7 @@ import {
   createNodeNetProbe,
   createNodePrograms,
   createNodeSecrets,
+  createNodeTcpChallenges,
   readTextFile,
   runMain,
 } from "@keelson/adapters/node";

@@ -11,7 +11,7 @@ import {
   type TableListing,
 } from "@keelson/netrules";
 import type { Programs } from "@keelson/ports";
-import { ownTransaction } from "@keelson/process/internal";
+import { ownTransaction } from "@keelson/process";
 import type { Forwarder } from "./forwarder.ts";
 import { clientSetsKeptMax, comparedItemsMax, fullChecksEvery, writeTimeoutMs } from "./limits.ts";
 

@@ -1,7 +1,6 @@
 // Proves that the metrics port, which authenticates no client, shows strangers neither the proxy's flags nor the names of nodes.
 import type { HttpRequest, HttpResponse, HttpServer } from "@keelson/ports";
-import { createScope } from "@keelson/process";
-import { createZPages } from "@keelson/process/internal";
+import { createScope, createZPages } from "@keelson/process";
 import { reportPath } from "@keelson/reachability";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, onTestFinished, test } from "vitest";

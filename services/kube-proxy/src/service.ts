@@ -1,7 +1,6 @@
 // The Service proxy: watches Services and their endpoints, and keeps this node's forwarding rules in sync.
 import { createPrng, type Prng, productVersion, toHex } from "@keelson/base";
-import { serviceTable } from "@keelson/netrules";
-import { resetTableName } from "@keelson/netrules/internal";
+import { resetTableName, serviceTable } from "@keelson/netrules";
 import type { Clock, Entropy, HttpClient, HttpServer, OwnedScope, Programs, Scope, Telemetry } from "@keelson/ports";
 import {
   createApiClient,
@@ -13,8 +12,7 @@ import {
   type EventRecorder,
   type Informers,
 } from "@keelson/control";
-import type { Service } from "@keelson/process";
-import { isLoopbackClient, monitorNftables, type ZPages } from "@keelson/process/internal";
+import { isLoopbackClient, monitorNftables, type Service, type ZPages } from "@keelson/process";
 import { reportPath as reachabilityPath } from "@keelson/reachability";
 import { guardTable } from "./announcer/input-guard.ts";
 import { Announcer } from "./announcer/announcer.ts";

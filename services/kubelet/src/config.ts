@@ -10,8 +10,7 @@ import {
   type Thresholds,
 } from "@keelson/pods";
 import { clientFlags, parseClientFlags } from "@keelson/control";
-import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
-import { type ComponentDescription, flagTexts } from "@keelson/process/internal";
+import { type ComponentDescription, flagsHelp, type FlagSpec, flagTexts, parseFlags } from "@keelson/process";
 import { type ApiConfig, apiConfigOf, apiFlags } from "./api/flags.ts";
 import { type ResourceConfig, resourceConfigOf, resourceFlags } from "./cgroups/flags.ts";
 import { type ConfigFileResult, effectiveConfiguration, readKubeletConfiguration } from "./config-file.ts";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { arch, cpus, hostname, platform, release, totalmem } from "node:os";
 import { createExternalGrpcClient, createGrpcJsServer } from "@keelson/adapters/grpc-js";
 import { createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
-import { memorySettings, tuneProgram } from "@keelson/adapters/memory/internal";
+import { memorySettings, tuneProgram } from "@keelson/adapters/memory";
 import { createOwnCertificates, newPodKey } from "@keelson/adapters/own-certificates";
 import {
   createNodeFileTree,

@@ -1,6 +1,4 @@
 // The kubelet's public interface, for running it inside another program.
-export type { KubeletConfig } from "./config.ts";
-export { kubeletHelp, parseKubeletConfig } from "./config.ts";
-export type { Machine } from "@keelson/pods";
-export type { KubeletService, KubeletWorld } from "./service.ts";
+export { parseKubeletConfig } from "./config.ts";
+export type { KubeletService } from "./service.ts";
 export { createKubeletService } from "./service.ts";

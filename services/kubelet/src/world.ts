@@ -18,7 +18,7 @@ import type {
 } from "@keelson/ports";
 import type { ClientConfig } from "@keelson/control";
 import type { Machine } from "@keelson/pods";
-import type { ZPages } from "@keelson/process/internal";
+import type { ZPages } from "@keelson/process";
 import type { InterfaceAddresses } from "./node/other-addresses.ts";
 
 export type KubeletWorld = {

@@ -3,7 +3,7 @@
 // rewritten at startup, after a failure, and after an external change.
 import { changeTable, type Family, replaceTable, type NftTable } from "@keelson/netrules";
 import type { Clock, Programs } from "@keelson/ports";
-import { ownTransaction } from "@keelson/process/internal";
+import { ownTransaction } from "@keelson/process";
 import { resyncMs, rewriteMs } from "./limits.ts";
 import { run } from "./machine/run.ts";
 

@@ -17,8 +17,14 @@ import { AppError, type Prng } from "@keelson/base";
 import type { ApiOutcome } from "@keelson/control";
 import type { Scope } from "@keelson/ports";
 import { untilStopped } from "@keelson/process";
-import { type ClaimPlan, planClaims, type PodInfo, type SchedulingProfile } from "@keelson/scheduling";
-import { deviceBindingTimeoutMs, deviceReadiness } from "@keelson/scheduling/internal";
+import {
+  type ClaimPlan,
+  deviceBindingTimeoutMs,
+  deviceReadiness,
+  planClaims,
+  type PodInfo,
+  type SchedulingProfile,
+} from "@keelson/scheduling";
 import { type BinderWorld, sendStatus } from "./binder.ts";
 import type { DeviceFollower } from "./device-follower.ts";
 import { claimWriteAttemptsMax, uncertainAllocationMs } from "./limits.ts";

@@ -1,7 +1,6 @@
 // Flags of keelson-scheduler, with upstream's names where they have the same meaning.
 import { leaderFlags, parseLeaderFlags, type LeaderConfig } from "@keelson/control";
-import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
-import { type ComponentDescription, flagTexts } from "@keelson/process/internal";
+import { type ComponentDescription, flagsHelp, type FlagSpec, flagTexts, parseFlags } from "@keelson/process";
 import { deschedulingStrategies } from "@keelson/scheduling";
 import { type ConfigFile, loadConfigFile, type ReadFile } from "./config-file.ts";
 import { schedulerConfigz } from "./configz.ts";

@@ -1,6 +1,6 @@
 // The scheduler's /configz: its effective profiles and leader election, as a KubeSchedulerConfiguration. It leaves out
 // the arguments of plug-ins, and the extenders, whose settings can hold credentials.
-import { leaderElectionConfigz } from "@keelson/control/internal";
+import { leaderElectionConfigz } from "@keelson/control";
 import { defaultProfile } from "@keelson/scheduling";
 import type { SchedulerConfig } from "./config.ts";
 

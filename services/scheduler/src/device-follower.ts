@@ -4,8 +4,10 @@ import {
   type AllocationResult,
   type Device,
   type DeviceClass,
+  deviceClassResourcePrefix,
   type DeviceRequestAllocationResult,
   type DeviceTaintRule,
+  isExtendedResourceClaim,
   keyOf,
   type ObjectKey,
   parseTime,
@@ -14,7 +16,6 @@ import {
   resources,
   type ResourceSlice,
 } from "@keelson/api";
-import { deviceClassResourcePrefix, isExtendedResourceClaim } from "@keelson/api/internal";
 import type * as Cel from "@keelson/cel";
 import type { Informer, Informers } from "@keelson/control";
 import type { ClaimPlan, DeviceView } from "@keelson/scheduling";

@@ -8,19 +8,19 @@ import type { Clock, Scope, Telemetry } from "@keelson/ports";
 import { untilStopped } from "@keelson/process";
 import type { DecisionLog, Informers } from "@keelson/control";
 import {
-  feasibleNodes,
-  type PodInfo,
-  withVerdict,
-  planVolumes,
-  schedulePod,
-  unschedulableMessage,
   type Decision,
+  feasibleNodes,
+  planVolumes,
+  type PodInfo,
   type QueuedPod,
+  schedulePod,
   type SchedulingProfile,
   type SchedulingQueue,
+  unschedulableMessage,
+  usesDevices,
   type VolumePlan,
+  withVerdict,
 } from "@keelson/scheduling";
-import { usesDevices } from "@keelson/scheduling/internal";
 import {
   bindByExtender,
   bindPod,

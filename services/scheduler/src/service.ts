@@ -7,8 +7,8 @@ import {
   type LeaderService,
   type LeaderTools,
   type LeaderWorld,
+  reportInformerRevisions,
 } from "@keelson/control";
-import { reportInformerRevisions } from "@keelson/control/internal";
 import type { Scope } from "@keelson/ports";
 import { defaultProfile, type PodInfo, type SchedulingProfile, SchedulingQueue } from "@keelson/scheduling";
 import { schedulerNameOf } from "./binder.ts";

@@ -2,8 +2,7 @@
 // problems at once.
 import { parseDuration } from "@keelson/base";
 import { bcryptCosts } from "@keelson/ports";
-import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
-import { type EventLogAccess, eventLogAccessOf } from "@keelson/process/internal";
+import { type EventLogAccess, eventLogAccessOf, flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import type { StoreUrl } from "@keelson/replication";
 import { archiveSettings } from "./archive-config.ts";
 import { type BootstrapConfig, bootstrapConfig } from "./bootstrap/bootstrap-config.ts";

@@ -2,8 +2,7 @@
 // ignores or rejects are in unsupported-flags.ts.
 import { txnOpsMaxDefault } from "@keelson/etcd";
 import { bcryptCosts } from "@keelson/ports";
-import type { Flag, FlagSpec, FlagValues } from "@keelson/process";
-import { eventLogFlags } from "@keelson/process/internal";
+import { eventLogFlags, type Flag, type FlagSpec, type FlagValues } from "@keelson/process";
 
 const text = (help: string, value: string) => ({ kind: "string", default: value, help }) as const;
 const optional = (help: string) => ({ kind: "string", default: undefined, help }) as const;

@@ -1,8 +1,7 @@
 // Logs why writes fail when there is no leader for a long time: which members are unreachable, and what to do. Clients
 // get only etcd's short error. The slow request log shows how long each of them waited.
 import type { Clock, Logger, Scope, Timer } from "@keelson/ports";
-import type { Member, RaftGroup } from "@keelson/replication";
-import { isReplica } from "@keelson/replication/internal";
+import { isReplica, type Member, type RaftGroup } from "@keelson/replication";
 import { leaderlessFirstMs, leaderlessNextMs } from "./limits.ts";
 
 export type LostQuorumOptions = {

@@ -1,8 +1,8 @@
 // Entry point of keelson-store: runs the store service with the Node.js adapters.
 import { existsSync } from "node:fs";
 import { makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
-import { ConnectionBudget, exitAtOnce } from "@keelson/adapters/internal";
-import { memorySettings, tuneProgram } from "@keelson/adapters/memory/internal";
+import { ConnectionBudget, exitAtOnce } from "@keelson/adapters/node";
+import { memorySettings, tuneProgram } from "@keelson/adapters/memory";
 import {
   createGrpcClient,
   createGrpcServer,

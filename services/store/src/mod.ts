@@ -1,9 +1,14 @@
 // The store as a service: what `main.ts` and the simulator start.
-export type { EventLogConfig, StoreConfig, StoreConfigResult } from "./config.ts";
-export { parseStoreConfig, storeHelp } from "./config.ts";
-export type { AutoCompactionPolicy as AutoCompaction } from "./member/auto-compaction.ts";
+export type { StoreConfig } from "./config.ts";
+export { parseStoreConfig } from "./config.ts";
 export type { StoreWorld } from "./world.ts";
 export { createStoreService } from "./service.ts";
-export type { ClusterEntry } from "./urls.ts";
-export { parseInitialCluster } from "./urls.ts";
+export { parseInitialCluster, parseUrls } from "./urls.ts";
 export { databaseVersion } from "./version.ts";
+export { quietMsDefault } from "./import/limits.ts";
+export { importClient, type ImportService, type ImportStatus } from "./import/protocol.ts";
+export { type ImportOptions, runImport } from "./import/run-import.ts";
+export { readProgress } from "./replica/lag.ts";
+export { recoveryRevisionBump } from "./limits.ts";
+export { applyWholeLog } from "./recovery/stopped-member.ts";
+export { openState } from "./member/open-state.ts";

@@ -1,7 +1,7 @@
 // Settings of the configuration file and the environment that no flag stands for. etcd skips them, and real files and
 // containers have some. One that resembles a setting is a typing error, though, which could leave a port open or put the
 // data in another place.
-import { mistypedName } from "@keelson/base/internal";
+import { mistypedName } from "@keelson/base";
 import type { FlagSpec } from "@keelson/process";
 import type { Findings } from "./flags.ts";
 

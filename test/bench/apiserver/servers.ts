@@ -4,7 +4,7 @@ import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from "nod
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { apiserverNodeFlags, heapFlags } from "@keelson/components";
-import { createAuthority, createSigningKey, issueCertificate, renderKubeconfig } from "@keelson/pki";
+import { createCa, createSigningKey, issueCertificate, renderKubeconfig } from "@keelson/pki";
 import { endProcess } from "../../harness/end-process.ts";
 import { cpuSeconds, residentMb } from "../../harness/process-usage.ts";
 import { type BenchCluster, type ClusterOptions, startCluster } from "../store/cluster.ts";
@@ -117,7 +117,7 @@ export function usualFlags(directory: string, port: number, storeUrls: readonly 
 
 /** Writes the certificates, the keys and an administrator's `kubeconfig`. */
 export async function makeKeys(directory: string, port: number): Promise<ClientKeys> {
-  const authority = await createAuthority("bench");
+  const authority = await createCa("bench");
   const server = await issueCertificate(authority, {
     commonName: "server",
     addresses: ["127.0.0.1"],

@@ -5,7 +5,7 @@ import type { IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { encodeBase64, utf8 } from "@keelson/base";
-import { createAuthority, issueCertificate } from "@keelson/pki";
+import { createCa, issueCertificate } from "@keelson/pki";
 
 export type Seen = {
   readonly path: string;
@@ -32,7 +32,7 @@ const resources = [
 
 /** `name` is the serving certificate's name; `clients` is the PEM CA of its clients. */
 export async function startAdapter(name: string, clients: string): Promise<AdapterServer> {
-  const ca = await createAuthority("adapter");
+  const ca = await createCa("adapter");
   const leaf = await issueCertificate(ca, { commonName: name, dnsNames: [name], usage: ["server"] });
   const state: Pick<AdapterServer, "seen" | "hold"> = { seen: [], hold: undefined };
   const tls = { cert: leaf.certificate, key: leaf.key, ca: clients, requestCert: true, rejectUnauthorized: true };

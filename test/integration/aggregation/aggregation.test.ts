@@ -2,7 +2,7 @@
 // discovery is merged, and an extension server that is down or hangs affects only its own clients.
 import { createNodeHttpClient } from "@keelson/adapters";
 import { encodeBase64, utf8 } from "@keelson/base";
-import { createAuthority, issueCertificate } from "@keelson/pki";
+import { createCa, issueCertificate } from "@keelson/pki";
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { runAggregationController } from "../../../services/apiserver/src/aggregation/controller.ts";
@@ -26,7 +26,7 @@ let clock: VirtualClock;
 let test: TestServer;
 
 beforeAll(async () => {
-  const frontProxy = await createAuthority("front-proxy");
+  const frontProxy = await createCa("front-proxy");
   identity = await issueCertificate(frontProxy, { commonName: "front-proxy-client", usage: ["client"] });
   adapter = await startAdapter("adapter.default.svc", frontProxy.certificate);
 });
@@ -172,7 +172,7 @@ it("follows the endpoints of an available server", async () => {
 });
 
 it("does not trust a server with another certificate", async () => {
-  const other = await createAuthority("other");
+  const other = await createCa("other");
   await register(adapter.port, { caBundle: encodeBase64(utf8(other.certificate)) });
   expect(await availability()).toMatchObject({ status: "False", reason: "FailedDiscoveryCheck" });
 });

@@ -1,10 +1,10 @@
 // Changes of 1.35 to 1.37 in what an API server tells its administrators: audit events, metrics, pages and its Lease.
 import { constants, gunzipSync } from "node:zlib";
-import { GzipStream } from "@keelson/adapters/internal";
+import { GzipStream } from "@keelson/adapters/http";
 import { sha256Hex } from "@keelson/adapters/node";
 import { text, utf8 } from "@keelson/base";
 import type { HttpClient, HttpOrigin } from "@keelson/ports";
-import { createZPages } from "@keelson/process/internal";
+import { createZPages } from "@keelson/process";
 import { createVirtualClock } from "@keelson/sim";
 import { expect, it } from "vitest";
 import { holdIdentityLease } from "../../../services/apiserver/src/bootstrap/identity-lease.ts";

@@ -8,7 +8,7 @@ import { createExternalGrpcClient } from "@keelson/adapters/grpc-js";
 import { createJwtKeys } from "@keelson/adapters/tokens";
 import { unary } from "@keelson/ports";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
-import { ExternalJWTSigner } from "@keelson/wire/internal";
+import { ExternalJWTSigner } from "@keelson/wire/plugins";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { connectSigner } from "../../../services/apiserver/src/auth/external-signer.ts";
 import { testWorld } from "../../../services/apiserver/src/testing/test-server.ts";

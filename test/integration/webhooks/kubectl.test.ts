@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters";
-import { createAuthority, issueCertificate } from "@keelson/pki";
+import { createCa, issueCertificate } from "@keelson/pki";
 import type { HttpListener } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -20,7 +20,7 @@ describe.skipIf(!onPath("kubectl"))("kubectl (needs kubectl)", () => {
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), "keelson-admission-"));
     webhooks = await startWebhookServer();
-    const ca = await createAuthority("cluster");
+    const ca = await createCa("cluster");
     const server = { commonName: "server", addresses: ["127.0.0.1"], usage: ["server" as const] };
     const admin = { commonName: "admin", organizations: ["system:masters"], usage: ["client" as const] };
     const tls = { ...(await issueCertificate(ca, server)), ca: ca.certificate };

@@ -1,7 +1,7 @@
 // An HTTPS server for admission and conversion webhooks in tests. It listens on loopback and has its own CA.
 import { createNodeHttpServer } from "@keelson/adapters";
 import { encodeBase64, text, utf8 } from "@keelson/base";
-import { createAuthority, issueCertificate } from "@keelson/pki";
+import { createCa, issueCertificate } from "@keelson/pki";
 
 export type Review = {
   readonly apiVersion: string;
@@ -30,7 +30,7 @@ export function patchOf(operations: readonly object[]): object {
 }
 
 export async function startWebhookServer(names: readonly string[] = []): Promise<WebhookServer> {
-  const ca = await createAuthority("webhooks");
+  const ca = await createCa("webhooks");
   const leaf = { commonName: "webhook", addresses: ["127.0.0.1"], dnsNames: names, usage: ["server" as const] };
   const tls = { ...(await issueCertificate(ca, leaf)), ca: ca.certificate };
   const server: { answer: Answering; readonly reviews: Review[] } = {

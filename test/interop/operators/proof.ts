@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createAuthority, issueCertificate } from "@keelson/pki";
+import { createCa, issueCertificate } from "@keelson/pki";
 import { parse, stringify } from "yaml";
 import { eventually, runCommand } from "../../e2e/local-cluster.ts";
 import { freePorts } from "../../harness/free-ports.ts";
@@ -63,7 +63,7 @@ export function proveOperator(kubeconfig: () => string, directory: string, comma
   const start = async (): Promise<void> => {
     const certificates = join(directory, "certificates");
     mkdirSync(certificates, { recursive: true });
-    const ca = await createAuthority("site-operator");
+    const ca = await createCa("site-operator");
     const service = "site-operator.site-system.svc";
     const leaf = await issueCertificate(ca, { commonName: service, dnsNames: [service], usage: ["server"] });
     writeFileSync(join(certificates, "tls.crt"), leaf.certificate);

@@ -3,7 +3,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { utf8 } from "@keelson/base";
-import { createAuthority, issueCertificate } from "@keelson/pki";
+import { createCa, issueCertificate } from "@keelson/pki";
 import { heapFlags, storeNodeFlags } from "@keelson/components";
 import { RpcError, type RpcChannel, type TlsMaterial } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
@@ -197,7 +197,7 @@ function tlsFlags(directory: string): Flags {
 
 async function writeCertificates(directory: string): Promise<TlsMaterial> {
   mkdirSync(`${directory}/pki`, { recursive: true, mode: 0o700 });
-  const authority = await createAuthority("abuse");
+  const authority = await createCa("abuse");
   const names = { addresses: ["127.0.0.1"], dnsNames: ["localhost"] };
   const server = await issueCertificate(authority, { commonName: "member", usage: ["server", "client"], ...names });
   const client = await issueCertificate(authority, { commonName: "client", usage: ["client"] });

@@ -1,11 +1,11 @@
 // The simulated processes of the ledger's world: three store members, two API servers and one host for all clients.
 import type { JsonObject } from "@keelson/api";
 import { text } from "@keelson/base";
-import { connectThrough } from "@keelson/client/internal";
+import { connectThrough } from "@keelson/client/with-ports";
 import { ApiTransport, type ClientConfig, createApiClient, parseKubeconfig } from "@keelson/control";
 import type { WriteCause } from "@keelson/feeds";
 import { refOfKey } from "@keelson/history";
-import { changeOfRecord, type LedgerChange, type LedgerOptions } from "@keelson/operator-chaos/internal";
+import { changeOfRecord, type LedgerChange, type LedgerOptions } from "@keelson/operator-chaos";
 import type { EventBus, Names } from "@keelson/ports";
 import { createSimHttpClient, createSimRpcClient, SimBusServers, SimNetwork, SimProcess } from "@keelson/sim";
 import type { ClusterContext } from "../cluster/cluster-context.ts";

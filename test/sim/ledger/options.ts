@@ -1,7 +1,7 @@
 // The options that a seed generates for the ledger. Each seed has few workloads and a subset of the faults, which keeps
 // it cheap, and lets its writers meet on the same objects while a write is in doubt.
 import { createPrng } from "@keelson/base";
-import { type WorkloadName, workloadNames } from "@keelson/operator-chaos/internal";
+import { type WorkloadName, workloadNames } from "@keelson/operator-chaos";
 import { type ClusterOptions, generateClusterOptions } from "../cluster/options.ts";
 
 /** These strike one write on its way to the store: see message-faults.ts. */

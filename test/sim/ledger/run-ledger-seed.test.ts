@@ -1,5 +1,5 @@
 // Proves that one seed of each workload ends with a clean ledger, and that a seed determines its run.
-import { workloadNames } from "@keelson/operator-chaos/internal";
+import { workloadNames } from "@keelson/operator-chaos";
 import { expect, test } from "vitest";
 import { runLedgerSeed } from "./run-ledger-seed.ts";
 

@@ -1,7 +1,7 @@
 // Runs one seed of the ledger: the control plane starts, the writers run under faults and then without, and what they
 // were told is compared with the revisions that the members applied.
 import { textAt } from "@keelson/api";
-import { Ledger, type LedgerChange, workloadNames } from "@keelson/operator-chaos/internal";
+import { Ledger, type LedgerChange, workloadNames } from "@keelson/operator-chaos";
 import { ClusterContext } from "../cluster/cluster-context.ts";
 import { pass, runWorld, type WorldResult } from "../run-world.ts";
 import type { SeedHow } from "../worlds.ts";

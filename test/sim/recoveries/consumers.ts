@@ -2,7 +2,7 @@
 // lists and watches as etcd's manual says. Each keeps its position while it is away, and resumes from there.
 import { must, text } from "@keelson/base";
 import { createEtcdClient } from "@keelson/feeds";
-import { followLines, storeSource } from "@keelson/history/internal";
+import { followLines, storeSource } from "@keelson/history";
 import { type OwnedScope, RpcError, type Scope } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { silentTelemetry } from "@keelson/sim";

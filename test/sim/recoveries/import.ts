@@ -2,7 +2,7 @@
 // store may be restored as etcdutl does it, with the same cluster ID and revisions, and written past the import's revision.
 import { AppError, must } from "@keelson/base";
 import { parseStoreUrl } from "@keelson/replication";
-import { importClient, runImport } from "@keelson/service-store/internal";
+import { importClient, runImport } from "@keelson/service-store";
 import type { SimProcess } from "@keelson/sim";
 import { describeContents, isSame, patienceMs, readAll } from "./contents.ts";
 import type { Deployment } from "./deployment.ts";

@@ -5,8 +5,7 @@ import { noCompression } from "@keelson/archive/testing";
 import { AppError, messageOf, must } from "@keelson/base";
 import type { Clock, RpcChannel, RpcClient } from "@keelson/ports";
 import { createScope } from "@keelson/process";
-import { createStoreService, parseStoreConfig, type StoreConfig } from "@keelson/service-store";
-import { recoveryRevisionBump } from "@keelson/service-store/internal";
+import { createStoreService, parseStoreConfig, recoveryRevisionBump, type StoreConfig } from "@keelson/service-store";
 import { firstIdentity, restoreBackup, type RestoreOptions, type StoreIdentity } from "@keelson/service-store/member";
 import {
   createMemoryDisk,

@@ -13,7 +13,7 @@ const layers: FolderLayers = [
   ["catalog", "storage"],
   ["allocation", "egress", "quota"],
   ["audit", "auth", "extensions"],
-  ["admission", "aggregation", "bootstrap", "fairness"],
+  ["admission", "aggregation", "bootstrap", "fairness", "past"],
   ["rest", "usage"],
   ["history", "logs", "metrics-api"],
   ["registry"],

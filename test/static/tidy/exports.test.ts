@@ -1,51 +1,75 @@
-// A package exports a new function, class or constant only if another package uses it.
-import { globSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+// Proves that the product exports nothing that nobody imports, and keeps no names for old programs.
+import { readFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { expect, test } from "vitest";
-import { exportsOf } from "../../compat/exports.ts";
-import { packageRoot } from "./layers.ts";
-import { readSources, repository } from "./sources.ts";
+import { folderOfPackage } from "./layers.ts";
+import { isGenerated, isTest, readSources, repository, resolveRelative, type Source } from "./sources.ts";
 
-type Entry = { readonly specifier: string; readonly file: string };
-
-/** These are for programs outside the repository: `keelson/client`, `keelson/testing`, and the first release's names. */
-const publicPackages = ["libs/store/client", "libs/testing/cluster", "libs/platform/runtime"];
+/** Users' programs import these: `keelson/client`, `keelson/feed` and `keelson/testing`. */
+const publicEntries = /^libs\/(store\/client|testing\/cluster)\/src\/mod\.ts$|\/feed\/mod\.ts$/;
 
 const sources = readSources();
-const read = (path: string): string => readFileSync(join(repository, path), "utf8");
-
-/** Holds `SPECIFIER NAME` for each export of a release. */
-const released = new Set(
-  globSync("test/compat/{surface-*,release-*/surface}.txt", { cwd: repository }).flatMap((path) =>
-    [...read(path).matchAll(/^export (\S+) \w+ (\w+)/gm)].map(([, specifier, name]) => `${specifier} ${name}`),
-  ),
+const product = sources.filter(
+  ({ path }) => /^(libs|services)\/.*\/src\//.test(path) && !isTest(path) && !isGenerated(path),
 );
 
-test("every export that no release had is used by another package", () => {
-  const entries = packageEntries();
-  expect(entries.length).toBeGreaterThan(50);
-  expect(released.size).toBeGreaterThan(1_000);
-  expect(entries.flatMap(unusedExports), "remove these from the entry file").toEqual([]);
+test("somebody imports every export", () => {
+  const imported = importedNames();
+  const exported = product
+    .filter(({ path }) => !publicEntries.test(path))
+    .flatMap((source) => exportedNames(source).map((name) => `${source.path}: ${name}`));
+  expect(exported.length).toBeGreaterThan(5_000);
+  expect(exported.filter((name) => !imported.has(name))).toEqual([]);
 });
 
-function packageEntries(): readonly Entry[] {
-  return globSync("{libs/*,services}/*/package.json", { cwd: repository })
-    .filter((manifest) => !publicPackages.includes(dirname(manifest)))
-    .flatMap((manifest) => {
-      const { name, exports = {} } = JSON.parse(read(manifest)) as { name: string; exports?: Record<string, string> };
-      return Object.entries(exports)
-        .filter(([, file]) => /^\.\/src\/(?!main\.ts)/.test(file))
-        .map(([subpath, file]) => ({ specifier: name + subpath.slice(1), file: join(dirname(manifest), file) }));
-    });
+test("nothing is deprecated, and no entry is internal", () => {
+  const isDebt = ({ path, text }: Source): boolean =>
+    ["deprecated.ts", "internal.ts"].includes(basename(path)) || text.includes("@deprecated");
+  expect(product.filter(isDebt).map(({ path }) => path)).toEqual([]);
+});
+
+/** A type that is declared here is left out: it may only be there to name a part of an exported signature. */
+function exportedNames({ text }: Source): readonly string[] {
+  const declared = text.matchAll(/^export (?:async |abstract )?(?:function\*?|const|class) (\w+)/gm);
+  const listed = [...text.matchAll(/^export (?:type )?\{([^}]*)\} from/gm)].flatMap(([, list = ""]) => namesIn(list));
+  return [...[...declared].map(([, name = ""]) => name), ...listed.map((parts) => parts.at(-1) ?? "")];
 }
 
-function unusedExports({ specifier, file }: Entry): readonly string[] {
-  const names = new Set(exportsOf(join(repository, file)).map((line) => line.split(/[ .]/)[1] ?? ""));
-  const importers = sources.filter(
-    ({ path, imports }) => imports.includes(specifier) && packageRoot(path) !== packageRoot(file),
-  );
-  return [...names]
-    .filter((name) => !released.has(`${specifier} ${name}`))
-    .filter((name) => !importers.some(({ text }) => new RegExp(`\\b${name}\\b`).test(text)))
-    .map((name) => `${file}: ${name}`);
+/** `FILE: NAME` for each import. Of a module that is imported whole, every word of the importer counts. */
+function importedNames(): ReadonlySet<string> {
+  const imported = new Set<string>();
+  const add = (importer: string, specifier: string, names: readonly string[]): void => {
+    const file = fileOf(importer, specifier);
+    for (const name of names) imported.add(`${file}: ${name}`);
+  };
+  for (const { path, text } of sources) {
+    for (const [, list = "", from = ""] of text.matchAll(/^(?:import|export) (?:type )?\{([^}]*)\} from "([^"]+)"/gm))
+      add(
+        path,
+        from,
+        namesIn(list).map(([name = ""]) => name),
+      );
+    for (const [, from = ""] of text.matchAll(/(?:import\(\s*|^import (?:type )?\* as \w+ from )"([^"]+)"/gm))
+      add(path, from, text.match(/\w+/g) ?? []);
+    for (const [, from = ""] of text.matchAll(/^export (?:type )?\*(?: as \w+)? from "([^"]+)"/gm))
+      add(path, from, sources.filter((source) => source.path === fileOf(path, from)).flatMap(exportedNames));
+  }
+  return imported;
+}
+
+/** Each item as its name, followed by its new name if it has one. */
+function namesIn(list: string): readonly (readonly string[])[] {
+  return list
+    .split(",")
+    .map((item) => item.trim().replace(/^type /, ""))
+    .filter((item) => item !== "")
+    .map((item) => item.split(" as "));
+}
+
+function fileOf(importer: string, specifier: string): string {
+  if (specifier.startsWith(".")) return resolveRelative(importer, specifier);
+  const folder = folderOfPackage(specifier);
+  if (folder === "") return specifier;
+  const { exports } = JSON.parse(readFileSync(join(repository, folder, "package.json"), "utf8"));
+  return join(folder, exports[[".", ...specifier.split("/").slice(2)].join("/")] ?? "");
 }

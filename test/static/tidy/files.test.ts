@@ -69,7 +69,7 @@ test("every product file is imported by something", () => {
     for (const entry of Object.values(exports)) imported.add(resolveRelative(path, entry));
   }
   const roots =
-    /\/(mod|main)\.tsx?$|\.test\.ts$|\.config\.ts$|^libs\/platform\/wire\/src\/plugins\.ts$|^test\/run\.ts$|^test\/static\/tidy\/|^libs\/[a-z]+\/[a-z]+\/gen\/|^chaos\/run\.ts$/;
+    /\/(mod|main|[a-z-]+-main)\.tsx?$|\.test\.ts$|\.config\.ts$|^libs\/platform\/wire\/src\/plugins\.ts$|^test\/run\.ts$|^test\/static\/tidy\/|^libs\/[a-z]+\/[a-z]+\/gen\/|^chaos\/run\.ts$/;
   const dead = product
     .filter(({ path }) => !roots.test(path) && !imported.has(path))
     .filter(({ path }) => !/^test\/(bench|interop\/conformance|e2e|parity\/workloads\/scenarios)\//.test(path));

@@ -68,8 +68,7 @@ function allowed(path: string, folder: string, specifier: string): boolean {
     if (isAdapters(specifier) && buildsNodeWorld(path)) return true;
     if (target.rule.layer < rule.layer && !isAdapters(specifier)) return true;
     if (rule.layer === 6) return true;
-    const entry = specifier.replace(/\/internal$/, "");
-    return rule.sameLayer?.includes(entry) === true || folderOfPackage(specifier) === folder;
+    return rule.sameLayer?.includes(specifier) === true || folderOfPackage(specifier) === folder;
   }
   if (specifier.startsWith("node:") && /^services\/[a-z-]+\/src\/main\.ts$/.test(path)) return true;
   return (

@@ -79,7 +79,10 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   // The client of its API is built on the API client.
   "libs/history/history": { layer: 3, sameLayer: ["@keelson/feeds", "@keelson/control"] },
   // It reads with the API client, and writes what the history reads.
-  "libs/history/recorder": { layer: 3, sameLayer: ["@keelson/feeds", "@keelson/control", "@keelson/history"] },
+  "libs/history/recorder": {
+    layer: 3,
+    sameLayer: ["@keelson/feeds", "@keelson/control", "@keelson/history", "@keelson/history/redaction"],
+  },
   "libs/platform/adapters": {
     layer: 4,
     libraries: [
@@ -138,8 +141,6 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   },
   // For programs of others: the store's client with the adapters it needs.
   "libs/store/client": { layer: 6, libraries: [/^node:/] },
-  // The names of the first release, for programs of others.
-  "libs/platform/runtime": { layer: 6 },
   services: { layer: 5 },
   // Real packets through its rules.
   "services/kubelet/test": { layer: 6, libraries: [/^node:/, "fast-check"] },

@@ -14,7 +14,7 @@ const layers: FolderLayers = [
   ["rollout"],
   ["init", "join", "leave", "standby", "store-only", "upgrade"],
   ["agent", "restore"],
-  ["internal.ts", "mod.ts"],
+  ["mod.ts"],
 ];
 
 test("imports between a machine's folders point down", () => {

@@ -1,7 +1,7 @@
 // Estimates a request's width in seats. A list takes seats in proportion to the objects that it scans.
 
 /** Maximum seats per request. */
-export const seatsMax = 10;
+const seatsMax = 10;
 const objectsPerSeat = 100;
 
 export type ListWidth = {

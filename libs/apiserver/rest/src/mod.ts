@@ -2,11 +2,10 @@
 // arguments.
 export type { ContinueToken } from "./continue-token.ts";
 export { decodeContinue, encodeContinue } from "./continue-token.ts";
-export type { ListOptions, Parsed } from "./list-options.ts";
+export type { ListOptions } from "./list-options.ts";
 export { parseListOptions, parseRevision } from "./list-options.ts";
 export type { Negotiated, Shape } from "./negotiate.ts";
-export { acceptsKind, negotiate, parseAccept, protobufMedia } from "./negotiate.ts";
-export type { ObjectMeta } from "./object.ts";
+export { acceptsKind, negotiate, protobufMedia } from "./negotiate.ts";
 export { withField, withMeta } from "./object.ts";
 export type { Query } from "./query.ts";
 export { decodeSegment, first, flag, parseQuery } from "./query.ts";
@@ -16,7 +15,7 @@ export { HtmlLinks, proxiedLink } from "./proxy/links.ts";
 export type { ProxyName } from "./proxy/proxy-name.ts";
 export { mayProxyTo, parseProxyName } from "./proxy/proxy-name.ts";
 export { isMutating, parseRequestInfo } from "./request-info.ts";
-export type { DeleteOptions, PropagationPolicy, WriteOptions } from "./write-options.ts";
+export type { DeleteOptions, WriteOptions } from "./write-options.ts";
 export { parseDeleteOptions, parseWriteOptions } from "./write-options.ts";
 // RBAC
 export type { Binding, Decision, RbacSource, RoleRef, Subject } from "./rbac/authorize.ts";
@@ -28,11 +27,7 @@ export type { Attributes, PolicyRule, UserInfo } from "./rbac/rules.ts";
 export { missingPermissions } from "./rbac/missing-permissions.ts";
 export { firstUncovered, resourceAttributes, ruleAllows } from "./rbac/rules.ts";
 // Verbs
-export type { VerbResult } from "./verbs/create.ts";
 export { bindToPath, finishCreate, nameForCreate } from "./verbs/create.ts";
-export type { DeleteDecision } from "./verbs/delete.ts";
 export { decideDelete } from "./verbs/delete.ts";
 export type { GeneratedFields, Strategy, VerbTarget } from "./verbs/strategy.ts";
-export type { UpdateResult } from "./verbs/update.ts";
-export { checkIdentity, checkPreconditions, finishUpdate, hasFinalizers } from "./verbs/update.ts";
-export * from "./deprecated.ts";
+export { checkIdentity, checkPreconditions, finishUpdate } from "./verbs/update.ts";

@@ -13,7 +13,7 @@ export type Negotiated = { readonly media: "json" | "yaml" | "protobuf"; readonl
 type Clause = { readonly type: string; readonly parameters: ReadonlyMap<string, string> };
 
 /** Clauses of an Accept header, the most preferred first; at most 32 count. */
-export function parseAccept(accept: string): readonly Clause[] {
+function parseAccept(accept: string): readonly Clause[] {
   const clauses = accept.split(",", 32).flatMap((text) => {
     const [type = "", ...rest] = text.split(";").map((part) => part.trim());
     const parameters = new Map<string, string>();

@@ -44,7 +44,7 @@ export function rootsOf(parts: Parts, scope = everything): readonly string[] {
 }
 
 /** Begins with nothing, and gives the model the stripped objects and the logs that it asks for. */
-export function readLazily(whole: Input, scope: Scope): Diagnosis {
+function readLazily(whole: Input, scope: Scope): Diagnosis {
   const reads: Read[] = [];
   let logs: readonly Log[] = [];
   for (let round = 0; round < roundsMax; round++) {

@@ -1,5 +1,5 @@
 // A cluster's history: the store, and an index that catches up with it on demand.
-import type { EtcdClient, HistoryClient } from "@keelson/feeds";
+import type { EtcdClient, StoreHistory } from "@keelson/feeds";
 import { reachGainMin } from "./limits.ts";
 import { type IndexOptions, RevisionIndex, type Scanned } from "./revision-index.ts";
 
@@ -7,7 +7,7 @@ type ScannedPage = Scanned & { readonly lineageId?: string };
 
 /** What queries read from, which includes the store's archive. All values are decrypted. */
 export type HistorySource = Pick<EtcdClient, "get" | "range"> &
-  Pick<HistoryClient, "revisions"> & {
+  Pick<StoreHistory, "revisions"> & {
     /** The next revisions after `after`, without values. They may go beyond `until`. */
     scan(after: number, options?: { readonly until?: number }): Promise<ScannedPage>;
   };

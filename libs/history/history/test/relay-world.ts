@@ -20,7 +20,7 @@ export type ModelEvent = {
 
 export type ModelReader = { readonly events: ModelEvent[]; readonly problems: string[]; stop(): void };
 
-export const keys = ["/x/a", "/x/y/b", "/z/c"];
+const keys = ["/x/a", "/x/y/b", "/z/c"];
 const logger: Logger = { log: () => undefined, with: () => logger };
 
 /** Every revision of its store changes all of the keys. */

@@ -7,7 +7,7 @@ import type { ToChild, ToParent } from "./child-protocol.ts";
 import { type Send, withoutEffect } from "./cluster/requests.ts";
 import type { Report } from "./report.ts";
 
-export type { AdmittedWrite, Change } from "./change.ts";
+export type { Change } from "./change.ts";
 export { mergePatchBetween } from "./cluster/apply-patch.ts";
 export { changeOfUndo } from "./undo.ts";
 

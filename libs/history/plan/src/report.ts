@@ -126,18 +126,3 @@ export type Report = Findings & {
   readonly consequences: readonly Consequence[];
   readonly runs: number;
 };
-
-/** Returns the verdict that follows from the ungraded findings alone. A report's own `verdict` also takes its grade into account. */
-export function verdictOf(findings: Findings): Report["verdict"] {
-  const { rejected, pending, blocked, outages, volumes, notSimulated } = findings;
-  const lost = volumes.filter(({ fate }) => fate !== "retained");
-  if ([rejected, pending, blocked, outages, lost, lostPods(findings)].some((found) => found.length > 0))
-    return "harmful";
-  return notSimulated.some(({ topic }) => topic === "incomplete") ? "incomplete" : "safe";
-}
-
-/** Pods without a controller that are evicted or preempted. Those that go with a deletion are meant to. */
-export function lostPods({ pods, objects }: Findings): readonly PodChange[] {
-  const isDeletion = objects.some(({ action }) => action === "deleted");
-  return isDeletion ? [] : pods.filter(({ object, deleted }) => object.kind === "Pod" && deleted > 0);
-}

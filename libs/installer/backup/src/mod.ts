@@ -2,7 +2,7 @@
 export { isArchiveFile } from "./archive.ts";
 export { isArchiveHead } from "./encryption.ts";
 export { fileError } from "./errors.ts";
-export { fetchBackup, type FetchedBackup } from "./fetch-backup.ts";
+export { fetchBackup } from "./fetch-backup.ts";
 export {
   type BackupLocation,
   backupSourceFlags,
@@ -15,7 +15,14 @@ export type { BackupManifest } from "./manifest.ts";
 export { formatName, machineTag } from "./names.ts";
 export { readPassphrase } from "./passphrase.ts";
 export { bucketWarnings } from "./s3-bucket.ts";
-export { applyRetention, type BackupContents, type BackupOrigin, nextName, probeStorage, saveBackup } from "./save-backup.ts";
+export {
+  applyRetention,
+  type BackupContents,
+  type BackupOrigin,
+  nextName,
+  probeStorage,
+  saveBackup,
+} from "./save-backup.ts";
 export { type BackupStorage, listBackups } from "./storage.ts";
 export {
   fetchContinuous,

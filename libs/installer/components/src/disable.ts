@@ -1,7 +1,7 @@
 // `--disable`: the built-in parts that a cluster can do without, so that another implementation can take their place.
 import type { ProcessKind, ProcessSpec } from "@keelson/supervisor";
 
-export const optionalParts = [
+const optionalParts = [
   "pod-network",
   "proxy",
   "dns",

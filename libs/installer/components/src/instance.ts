@@ -1,5 +1,5 @@
 // What every specification is given: where one process of a component runs, and how it reaches the event log.
-import type { MemorySettings } from "@keelson/adapters/memory/internal";
+import type { MemorySettings } from "@keelson/adapters/memory";
 import type { ProcessKind, ProcessSpec } from "@keelson/supervisor";
 import { type Flags, ownProcess, type ProcessHome, render } from "./own-process.ts";
 

@@ -2,7 +2,7 @@
 // command lines, so the password travels only in files and environments, which belong to the cluster's owner.
 import { randomBytes } from "node:crypto";
 import { textOf } from "@keelson/pki";
-import { monitoringAuthorization } from "@keelson/process/internal";
+import { monitoringAuthorization } from "@keelson/process";
 import type { Layout } from "@keelson/supervisor";
 
 export type MonitoringCredential = {

@@ -2,7 +2,7 @@
 // Prometheus is installed, it scrapes this host's processes and every kubelet, and the API servers query it for charts.
 // The database, and the metrics that name objects, need a password.
 import { bcryptHashOfRandom } from "@keelson/adapters/bcrypt-hash";
-import { monitoringUser } from "@keelson/process/internal";
+import { monitoringUser } from "@keelson/process";
 import { findProgram, type Layout, type ProcessKind, type ProcessSpec } from "@keelson/supervisor";
 import type { TlsFiles } from "./instance.ts";
 import { type MonitoringCredential, monitoringCredential } from "./monitoring-credential.ts";

@@ -1,7 +1,7 @@
 // How one of our own services is started: the Node binary, its flags, its environment and its readiness probe.
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type MemorySettings, memorySettingsOfService, supervisedHeapFlag } from "@keelson/adapters/memory/internal";
+import { type MemorySettings, memorySettingsOfService, supervisedHeapFlag } from "@keelson/adapters/memory";
 import {
   compileCache,
   type Layout,

@@ -1,5 +1,5 @@
 // A member of the store.
-import { memorySettings } from "@keelson/adapters/memory/internal";
+import { memorySettings } from "@keelson/adapters/memory";
 import type { ProcessSpec } from "@keelson/supervisor";
 import { type HistorySettings, storeHistoryFlags } from "./history.ts";
 import { type EventLogAccess, eventLogFlags, type Instance, serviceProcess, type TlsFiles } from "./instance.ts";

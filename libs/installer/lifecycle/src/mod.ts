@@ -1,7 +1,7 @@
 // Join, leave, reset, restore, upgrade and reconfigure a machine: pure plans, run through ports.
 export { join, leave, reconfigure, reset, restore, upgrade } from "./commands.ts";
-export type { MachineFacts, Member, NodeFacts } from "./facts.ts";
-export { awaitClearance, type Clearance, clearanceOf, type FencePorts, findOlderStores } from "./fence.ts";
+export { isSuperseded, type MachineFacts, type Member, type NodeFacts } from "./facts.ts";
+export { awaitClearance, type Clearance, clearanceOf, findOlderStores } from "./fence.ts";
 export { firstGeneration, type Generation, generationOf, type GenerationRecord, isNewer } from "./generation.ts";
 export {
   type Announcement,
@@ -13,8 +13,8 @@ export {
 } from "./generation-exchange.ts";
 export { exchangeTickMs, peersMax } from "./limits.ts";
 export { type ApiStep, type MachineStep, rollBack, type Step, type StoreStep } from "./plan.ts";
-export type { RestoreSource } from "./plans/restore.ts";
-export type { LifecyclePorts, LockAttempt, Survey } from "./ports.ts";
+export { obstacleToTakingOver, type RestoreSource } from "./plans/restore.ts";
+export type { LifecyclePorts, LockAttempt, RunningStore, Survey } from "./ports.ts";
 export { isEarlierVersion, type Release, releaseToStart, type Selection } from "./release.ts";
 export { carryOut, fulfils, type OrderFacts } from "./rollout/carry-out.ts";
 export { rollBackRollout, rollOut, type RolloutRequest } from "./rollout/coordinator.ts";
@@ -45,3 +45,4 @@ export {
   roleNames,
   withoutOperation,
 } from "./settings.ts";
+export { lockLost } from "./plans/rejections.ts";

@@ -1,6 +1,6 @@
 // Has each component check its new `--extra-args` before they are stored, so that a mistyped flag changes nothing.
 import { AppError } from "@keelson/base";
-import { flagObjection } from "@keelson/components/internal";
+import { flagObjection } from "@keelson/components";
 import type { ExtraArgs } from "@keelson/lifecycle";
 import { ensureBundles, type Layout, type ProcessSpec } from "@keelson/supervisor";
 import type { ClusterIdentity } from "./cluster-file.ts";

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
 import { changedHistory } from "@keelson/components/history";
-import { changedExtraArgs } from "@keelson/components/internal";
+import { changedExtraArgs } from "@keelson/components";
 import { withoutRemovedFlags } from "@keelson/lifecycle";
 import { hasKubelets, kubeletsMax } from "./node-processes.ts";
 import { type ClusterOptions, historySettingsOf, type UpRequest } from "./options.ts";

@@ -1,7 +1,7 @@
 // Reads a machine's kubeconfigs. The agent's tasks do so every few seconds, and parsing YAML each time would delay the API
 // traffic that the agent relays.
 import { readFileSync } from "node:fs";
-import { LruCache, memoizedOnFiles } from "@keelson/base/internal";
+import { LruCache, memoizedOnFiles } from "@keelson/base";
 import { type ClientConfig, parseKubeconfig } from "@keelson/control";
 
 const kubeconfigsMax = 32;

@@ -1,27 +1,27 @@
 // A machine of a multi-machine cluster: set up by `keelson init` or `keelson join`, and run by `keelson machine run`.
 export { type RunningMachine, runMachine } from "./agent/run-machine.ts";
-export { type JoinToken, newJoinToken, parseJoinToken, textOfToken, tokenSecret, tokenType } from "./api/join-token.ts";
-export { newCertificateKey, sharedSecret } from "./api/shared-secrets.ts";
+export { newJoinToken, parseJoinToken, textOfToken, tokenType } from "./api/join-token.ts";
+export { newCertificateKey } from "./api/shared-secrets.ts";
 export { createToken, deleteTokens } from "./api/token-operations.ts";
-export { apiOf, installerKubeconfig, put, refused, withAdmin } from "./api/api-access.ts";
+export { apiOf, installerKubeconfig, refused, withAdmin } from "./api/api-access.ts";
 export { checkBackedUpFiles } from "./backup/check-manifest.ts";
 export { backupEveryMsMin } from "./backup/limits.ts";
 export { machineManifest } from "./backup/manifest.ts";
 export { type BackupSchedule, type RunRecord, withScheduleStore } from "./backup/schedule-store.ts";
 export { machineFiles, type MachineFiles } from "./files.ts";
 export { encryptionFlag } from "./flag-files/file-flags.ts";
-export { digestsOf, type FlagFile, isProvidedFile } from "./flag-files/find-files.ts";
+export { digestsOf, type FlagFile } from "./flag-files/find-files.ts";
 export { packagedFolder, packagedUnit, packagedUnitText } from "./host/systemd-unit.ts";
-export { initCluster, type InitRequest, initPhases, initRequest, joinLines, type Phase } from "./init/init-cluster.ts";
+export { initCluster, type InitRequest, initPhases, initRequest, joinLines } from "./init/init-cluster.ts";
 export { joinCluster, joinRequest } from "./join/join-cluster.ts";
 export { leaveCluster, resetMachine } from "./leave/leave-cluster.ts";
-export { ensureShared } from "./pki/shared-keys.ts";
+export { backupPassphraseFile, ensureShared, keyringTextOf } from "./pki/shared-keys.ts";
 export { adminConfName } from "./credentials/bindings.ts";
 export { grantAdmins } from "./credentials/grant-admins.ts";
 export { createKubeconfig, listCredentials, revokeCredential } from "./credentials/user-kubeconfigs.ts";
 export { rotateMachineCas } from "./rotation/coordinator.ts";
 export { machineCertificates } from "./rotation/all-certificates.ts";
-export { type BackupOrigin, goOnAlone, type Restored, restoreMachine } from "./restore/restore-machine.ts";
+export { type BackupOrigin, goOnAlone, type Restored, restoreMachine, takeOver } from "./restore/restore-machine.ts";
 export { reconfigureMachine, upgradeMachine } from "./upgrade/upgrade-machine.ts";
 export { handOverAgent } from "./releases/selection.ts";
 export { filesToDistribute } from "./rollout/files-for-machine.ts";
@@ -37,3 +37,15 @@ export type { ClusterStatus, MachineStatus, QuorumStatus } from "./status/cluste
 export { machineAt, readOwnStatus } from "./status/own-status.ts";
 export type { Problem } from "./problem.ts";
 export { readClusterStatus } from "./status/read-status.ts";
+export {
+  type ClusterProcess,
+  type ControlPlaneProcesses,
+  controlPlaneProcesses,
+  type ProcessSurvey,
+} from "./rollout/control-plane-processes.ts";
+export { type ElectedKind, electedKinds, holdMsMax } from "./rollout/process-orders.ts";
+export { checkStoredObjects, type ClusterCheck, flagFileProblems } from "./flag-files/check-contents.ts";
+export { type Rehearsal, rehearseTakeover } from "./restore/rehearse-takeover.ts";
+export { storedObjects } from "./store/stored-objects.ts";
+export { withMachineEncryption } from "./encryption/rotate-key.ts";
+export { checkUnpackedRelease } from "./upgrade/check-upgrade.ts";

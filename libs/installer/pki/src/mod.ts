@@ -21,7 +21,7 @@ export {
   signerOf,
   textOf,
 } from "./certificates.ts";
-export { certificateWarnings, type Expiration, type Expirations, expirationsOf } from "./expirations.ts";
+export { certificateWarnings, type Expiration, expirationsOf } from "./expirations.ts";
 export { keepRenewed } from "./keep-renewed.ts";
 export { renderKubeconfig } from "./kubeconfig.ts";
 export { dataDirLayout, kubeadmLayout, type PkiFiles, pkiFiles } from "./layouts.ts";
@@ -50,7 +50,7 @@ export {
   requireRotatable,
   settleMs,
 } from "./rotation/steps.ts";
-export { type Names, namesOf } from "./subject.ts";
+export { namesOf } from "./subject.ts";
 export { cloudControllerUser, componentUsers, nodeUser } from "./users.ts";
 export {
   bundleOf,
@@ -69,4 +69,3 @@ export {
   type Validity,
   validityOf,
 } from "./x509.ts";
-export * from "./deprecated.ts";

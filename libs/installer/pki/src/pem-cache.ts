@@ -1,7 +1,7 @@
 // Parses each certificate and key once. The periodic checks look at them hundreds of times, in the process that also relays
 // a machine's API traffic, and OpenSSL parses synchronously.
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
-import { LruCache } from "@keelson/base/internal";
+import { LruCache } from "@keelson/base";
 
 /** A control plane has about 30 of each. */
 const entriesMax = 128;

@@ -14,7 +14,7 @@ export type NodeControl = {
   readonly act: (action: NodeAction, name: string) => Promise<void>;
 };
 
-export const nodeActions = ["start", "stop", "kill", "destroy"] as const;
+const nodeActions = ["start", "stop", "kill", "destroy"] as const;
 export type NodeAction = (typeof nodeActions)[number];
 
 export type ControlHandlers = {

@@ -57,7 +57,7 @@ function recordedNames(processesFile: string): ReadonlyMap<number, string> {
 }
 
 /** True when `pid` runs and carries this data directory in its environment. */
-export function isOurs(pid: number, dataDir: string): boolean {
+function isOurs(pid: number, dataDir: string): boolean {
   return isAlive(pid) && textOf(pid, "environ").split("\0").includes(`${ownerVariable}=${dataDir}`);
 }
 

@@ -15,15 +15,8 @@ export {
 export { isAlive, ownerVariable, stopLeftovers } from "./leftovers.ts";
 export { logPlace } from "./logs/process-output.ts";
 export { mainOf, sourceEnding } from "./own-modules/bundles.ts";
-export { accepts, portIsFree, portIsFreeAt } from "./probes.ts";
-export { type Probe, type ProcessKind, type ProcessSpec, type ProcessState } from "./process-spec.ts";
+export { accepts, portIsFree } from "./probes.ts";
+export type { ProcessKind, ProcessSpec, ProcessState } from "./process-spec.ts";
 export { findProgram } from "./program-path.ts";
-export {
-  type ClusterReport,
-  type MemberReport,
-  type NodeReport,
-  type ProcessReport,
-  reportOf,
-  type Role,
-} from "./report.ts";
+export { type ClusterReport, type NodeReport, type ProcessReport, reportOf } from "./report.ts";
 export { createSupervisor, type ProcessAction, processActions, startingPids, type Supervisor } from "./supervisor.ts";

@@ -80,7 +80,7 @@ export function portIsFree(port: number): Promise<boolean> {
 }
 
 /** The same for an address of this machine. */
-export function portIsFreeAt(host: string, port: number): Promise<boolean> {
+function portIsFreeAt(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer();
     server.once("error", () => resolve(false));

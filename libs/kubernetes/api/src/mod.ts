@@ -4,26 +4,21 @@ export { changed, trigger, viewIndex } from "./plan/controller.ts";
 export type {
   Action,
   ApiAnswer,
-  CreateAction,
-  DeleteAction,
-  DeleteCollectionAction,
   EventNote,
   EventSubject,
   ObjectView,
-  PatchAction,
   PatchType,
   Plan,
   PlanContext,
   PlanFailure,
-  UpdateAction,
   Yielding,
 } from "./plan/plan.ts";
 export { idlePlan } from "./plan/plan.ts";
-export type { MetaLike, ObjectKey, ObjectLike, OwnerReferenceLike, ResourceType } from "./plan/resource-type.ts";
+export type { ObjectKey, ObjectLike, OwnerReferenceLike, ResourceType } from "./plan/resource-type.ts";
 export { apiVersionOf, keyOf, objectKey, resourceId, resourceType, splitKey } from "./plan/resource-type.ts";
 
 // object: the JSON model
-export type { Draft, IntOrString, JsonObject, JsonValue, QuantityText, Timestamp } from "./object/json.ts";
+export type { IntOrString, JsonObject, JsonValue, QuantityText } from "./object/json.ts";
 export { draftOf, emptyObject, isJsonObject, isPlainObject, jsonEqual } from "./object/json.ts";
 export {
   childAt,
@@ -40,20 +35,8 @@ export {
   stringsAt,
   textAt,
 } from "./object/fields.ts";
-export type {
-  GroupVersion,
-  GroupVersionKind,
-  GroupVersionResource,
-  KubeList,
-  KubeObject,
-} from "./object/kube-object.ts";
-export {
-  controllerOf,
-  formatApiVersion,
-  parseApiVersion,
-  qualifiedKind,
-  qualifiedResource,
-} from "./object/kube-object.ts";
+export type { GroupVersionKind, GroupVersionResource, KubeObject } from "./object/kube-object.ts";
+export { controllerOf, formatApiVersion, parseApiVersion, qualifiedResource } from "./object/kube-object.ts";
 export { isDrainable, isMirrorPod, mirrorAnnotation } from "./object/node-pods.ts";
 
 // gen: types of every built-in kind and `resources`, the typed constants
@@ -65,31 +48,21 @@ export type { CustomKind, CustomScale } from "./kinds/custom-kind.ts";
 export { deprecationOf } from "./kinds/deprecation.ts";
 export type { Kind, Subresource, Verb } from "./kinds/kind.ts";
 export { gvkOf, isStored, storageKey, storagePrefix, subresourceOf } from "./kinds/kind.ts";
-export type { GroupInfo, KindTable } from "./kinds/kind-table.ts";
+export type { KindTable } from "./kinds/kind-table.ts";
 export { compareVersions, createKindTable } from "./kinds/kind-table.ts";
 export { builtinKinds } from "./kinds/builtin-kinds.ts";
-export type { Effect } from "./kinds/effects.ts";
 export { fieldEffectWarnings, fieldsWithoutEffect } from "./kinds/field-effects.ts";
 export { metadataEffectWarnings, metadataWithoutEffect } from "./kinds/metadata-effects.ts";
 export { effectOf, effectWarning } from "./kinds/effects.ts";
 
 // schema: field tables of the built-in definitions
-export type { Definition, FieldSchema, ListType, ScalarType, ValueType } from "./schema/schema.ts";
-export { definition, definitionOfKind, findDefinition } from "./schema/schema.ts";
+export type { Definition, FieldSchema, ValueType } from "./schema/schema.ts";
+export { definition, findDefinition } from "./schema/schema.ts";
 
 // status: Status responses
-export type {
-  FailureStatus,
-  FieldProblem,
-  ResourceName,
-  StatusCause,
-  StatusDetails,
-  StatusReason,
-  SuccessStatus,
-} from "./status/status.ts";
+export type { FailureStatus, FieldProblem, StatusDetails, StatusReason } from "./status/status.ts";
 export {
   alreadyExists,
-  applyConflict,
   badRequest,
   conflict,
   deletedStatus,
@@ -106,7 +79,6 @@ export {
   pathNotFound,
   requestEntityTooLarge,
   resourceExpired,
-  serverTimeout,
   serviceUnavailable,
   successStatus,
   timeout,
@@ -121,8 +93,8 @@ export {
 // values: quantities, times and durations
 export { formatDuration, ipFamily, parseDuration } from "@keelson/base";
 export { humanAge } from "./values/duration.ts";
-export { percentOf, scaledValue } from "./values/int-or-string.ts";
-export type { Quantity, QuantityFormat } from "./values/quantity.ts";
+export { scaledValue } from "./values/int-or-string.ts";
+export type { Quantity } from "./values/quantity.ts";
 export {
   addQuantity,
   canonicalQuantity,
@@ -137,21 +109,16 @@ export {
   subtractQuantity,
   zeroQuantity,
 } from "./values/quantity.ts";
-export type { Instant } from "./values/time.ts";
-export { formatMicroTime, formatTime, parseInstant, parseTime } from "./values/time.ts";
+export { formatMicroTime, formatTime, parseTime } from "./values/time.ts";
 
 // decode: bodies to objects
 export { conform } from "./decode/conform.ts";
-export type { Conformed } from "./decode/conform.ts";
-export type { Decoded, DecodeOptions, ExpectedKind, FieldValidation } from "./decode/decode-body.ts";
-export { bodyMediaTypes, decodeBody, shape } from "./decode/decode-body.ts";
-export type { ParsedJson } from "./decode/json-parser.ts";
+export type { ExpectedKind, FieldValidation } from "./decode/decode-body.ts";
+export { decodeBody, shape } from "./decode/decode-body.ts";
 export { parseJson } from "./decode/json-parser.ts";
 export { parseYaml } from "./decode/yaml-parser.ts";
 export { formatYaml } from "./decode/yaml-writer.ts";
-export type { ProtobufEnvelope, ProtobufResult } from "./protobuf/decode-protobuf.ts";
 export {
-  encodeProtobuf,
   encodeProtobufEvent,
   encodeProtobufListItem,
   encodeProtobufObject,
@@ -160,10 +127,10 @@ export {
   protobufListFrame,
   protobufListItemIn,
 } from "./protobuf/encode-protobuf.ts";
-export { decodeStored, type Stored } from "./decode/decode-stored.ts";
+export { decodeStored } from "./decode/decode-stored.ts";
 export { allDefinitions } from "./schema/schema.ts";
 export { integerOf, parseExactJson } from "./object/int64.ts";
-export { decodeProtobuf, openProtobuf, protobufMagic } from "./protobuf/decode-protobuf.ts";
+export { decodeProtobuf, openProtobuf } from "./protobuf/decode-protobuf.ts";
 
 // config: component configuration files
 export type { ConfigKind, ConfigResult } from "./config/config-file.ts";
@@ -171,7 +138,7 @@ export { readConfigFile } from "./config/config-file.ts";
 export { ConfigFields } from "./config/config-fields.ts";
 
 // selectors: label and field selectors
-export type { FieldRequirement, FieldSelector, ParsedFieldSelector } from "./selectors/field-selector.ts";
+export type { FieldSelector } from "./selectors/field-selector.ts";
 export {
   fieldSelectorMatches,
   outlineOf,
@@ -179,14 +146,12 @@ export {
   parseFieldTerms,
   requiredValue,
 } from "./selectors/field-selector.ts";
-export type { Expression, Labels } from "./selectors/requirements.ts";
+export type { Labels } from "./selectors/requirements.ts";
 export { hasLabels, labelsMatch, meets, nodeMatchesTerm } from "./selectors/requirements.ts";
 export { tolerates, untolerated } from "./selectors/taints.ts";
-export type { ParsedSelector, Requirement, Selector, SelectorOperator } from "./selectors/label-selector.ts";
+export type { Selector } from "./selectors/label-selector.ts";
 export {
-  everything,
   formatSelector,
-  nothing,
   parseSelector,
   selectorMatches,
   selectorOf,
@@ -195,19 +160,17 @@ export {
 
 // validation: rules for names and values
 export {
-  configKeyProblems,
   dns1035LabelProblems,
   dnsLabelProblems,
   dnsSubdomainProblems,
+  domainPrefixedPathProblems,
   labelKeyProblems,
   labelValueProblems,
   pathSegmentProblems,
   portNameProblems,
-  portNumberProblems,
 } from "./validation/names.ts";
 
 // patch: JSON patch, merge patch, strategic merge patch
-export type { PatchOutcome } from "./patch/apply-patch.ts";
 export { applyPatch, patchMediaTypes, patchTypeOf } from "./patch/apply-patch.ts";
 export { jsonPatch } from "./patch/json-patch.ts";
 export { mergePatch } from "./patch/merge-patch.ts";
@@ -221,28 +184,16 @@ export {
   apiResourceListDocument,
   apiVersionsDocument,
 } from "./discovery/discovery.ts";
-export type { OpenApiOptions } from "./openapi/openapi.ts";
-export {
-  openApiHash,
-  openApiV2Document,
-  openApiV3Document,
-  openApiV3Documents,
-  openApiV3Index,
-  openApiV3Path,
-} from "./openapi/openapi.ts";
+export { openApiHash, openApiV2Document, openApiV3Document, openApiV3Index, openApiV3Path } from "./openapi/openapi.ts";
 
 // tables and conversions: other forms of the same object
 export { convertTo } from "./convert/convert.ts";
-export { summarize as summarizePod } from "./groups/core/pod/printer.ts";
 export type { AnyPrinter, Cell, Column } from "./tables/printer.ts";
-export { printer } from "./tables/printer.ts";
-export type { TableColumns, TableFormOptions, TableRow } from "./tables/table.ts";
 export { tableOf } from "./tables/table.ts";
 
 export { acceptsOpenApiV2Protobuf, encodeOpenApiV2, openApiV2ProtobufType } from "./openapi/openapi-protobuf.ts";
 
 // tokens: bootstrap tokens and node network users
-export type { BootstrapToken } from "./tokens/bootstrap-token.ts";
 export { bootstrapTokenOf, bootstrapTokens, hasExpired, splitBootstrapToken } from "./tokens/bootstrap-token.ts";
 export { podNetworkReadyReason } from "./pod-network.ts";
 export { otherAddressesAnnotation, sourceAddressesOf } from "./node-addresses.ts";
@@ -256,24 +207,30 @@ export { csiVolumeName, parseCsiVolumeName, volumeAttachmentName } from "./volum
 export { defaultClass } from "./volumes/default-class.ts";
 export { hasKeptData, keepsDeletedData, restoredVolume } from "./volumes/deleted-data.ts";
 export { localPath } from "./volumes/local-path.ts";
-export type { PodResourceClaimRef } from "./devices/resource-claims.ts";
-export { claimFinalizer, deviceTaints, isReservedFor, poolKey, resourceClaimsOf } from "./devices/resource-claims.ts";
-export type { VolumeSearch } from "./volumes/volume-matching.ts";
+export {
+  claimFinalizer,
+  deviceClassResourcePrefix,
+  deviceTaints,
+  extendedClaimAnnotation,
+  hasResourceClaims,
+  isExtendedResourceClaim,
+  isReservedFor,
+  poolKey,
+  resourceClaimsOf,
+} from "./devices/resource-claims.ts";
 export { classOfClaim, classOfVolume, findVolume, isClaimedBy, unsuitability } from "./volumes/volume-matching.ts";
 
 // strategies: per-kind defaulting, preparation and validation
 export { scaleProblems } from "./groups/autoscaling/scale.ts";
 export { qosClassOf } from "./groups/core/pod/qos.ts";
-export { pullPolicyOf } from "./groups/core/pod/defaults.ts";
-export type { AnyStrategy, KindStrategy, StrategySpec, SubresourceSpec } from "./strategies/strategy.ts";
+export type { AnyStrategy } from "./strategies/strategy.ts";
 export { defineStrategy } from "./strategies/strategy.ts";
 export { strategyOf } from "./strategies/strategies.ts";
-export { podWarnings } from "./groups/core/pod/warnings.ts";
 export { Problems } from "./validation/problems.ts";
 export { validateObjectMeta } from "./validation/object-meta-validation.ts";
 export { validateClientConfig } from "./groups/admissionregistration/webhooks.ts";
-export type { CronCalendar, CronResult, CronTimes } from "./values/cron-schedule.ts";
-export { cronScheduleProblem, parseCron, timeZoneProblem } from "./values/cron-schedule.ts";
+export type { CronCalendar, CronTimes } from "./values/cron-schedule.ts";
+export { parseCron, timeZoneProblem } from "./values/cron-schedule.ts";
 export { ipv4ServersAnnotation } from "./groups/core/endpoints.ts";
 export { prepareServiceAllocation } from "./groups/core/service/cluster-ips.ts";
 export { hasHealthCheck } from "./groups/core/service/service-types.ts";
@@ -294,7 +251,6 @@ export {
 } from "./values/ip-numbers.ts";
 
 // managed: managedFields and server-side apply
-export type { Applied, ApplyRequest } from "./managed/apply.ts";
 export { applyConfiguration } from "./managed/apply.ts";
 export { applyFields } from "./managed/merge.ts";
 export { managerOfUserAgent } from "./managed/managers.ts";
@@ -302,8 +258,6 @@ export { revertManagers } from "./managed/revert.ts";
 export type { Writer } from "./managed/track.ts";
 export { sameButForTimes, trackManagedFields } from "./managed/track.ts";
 export { lastAppliedAnnotation } from "./managed/last-applied.ts";
-
-export * from "./deprecated.ts";
 
 // x509: certificates and certificate requests
 export { requestIn } from "./groups/certificates/certificate-signing-request.ts";
@@ -323,3 +277,12 @@ export {
 } from "./groups/core/service/load-balancer.ts";
 export { cloudNode } from "./groups/core/cloud-node.ts";
 export { isExtendedResource } from "./validation/resources.ts";
+export {
+  type Behaviour,
+  behaviourAnnotation,
+  behaviourWarnings,
+  isScripted,
+  parseBehaviour,
+} from "./simulation/behaviour.ts";
+export { isHelmTest, isSimulatedNode, realContainersHint } from "./simulation/simulated-nodes.ts";
+export { referencedResource, uses } from "./object/pod-references.ts";

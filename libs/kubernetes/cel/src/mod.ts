@@ -1,14 +1,13 @@
 // Kubernetes' CEL: expressions are type-checked, evaluated on JSON and stopped at a cost limit.
-export type { CelOptions, CelResult, CompileOptions, CompileResult, RunOptions } from "./cel.ts";
+export type { CelResult, CompileOptions, CompileResult } from "./cel.ts";
 export { Cel, CelProgram } from "./cel.ts";
 export { EvaluationFailure } from "./runtime/failure.ts";
 export type { CelType } from "./cel-type.ts";
-export { celTypeName } from "./cel-type.ts";
 export { typeOfDefinition } from "./definition-type.ts";
 export type { OpenApiSchema } from "./schema-type.ts";
-export { escapeFieldName, occurrencesMax, typeOfSchema } from "./schema-type.ts";
+export { occurrencesMax, typeOfSchema } from "./schema-type.ts";
 export { celValueOf, jsonOfCelValue } from "./values.ts";
-export type { AuthorizerQuestion, AuthorizerSource } from "./library/authorizer.ts";
+export type { AuthorizerSource } from "./library/authorizer.ts";
 export { CelAuthorizer, CelResourceCheck } from "./library/authorizer.ts";
 export { expressionCostMax, expressionsCostMax } from "./limits.ts";
 export { isBase64, isDate, isDateTime, isDuration, isUuid } from "./string-formats.ts";

@@ -10,7 +10,7 @@ import { createLeadership } from "../src/leadership/leader-elector.ts";
 import { createScope } from "@keelson/process";
 
 /** A process's clock and its connection to the API. */
-export class Machine {
+class Machine {
   readonly clock: Clock;
   readonly client: ApiClient;
   /** Round-trip time of the next request. */
@@ -94,7 +94,7 @@ export type Candidate = {
   readonly terms: readonly number[];
 };
 
-export function createClock(): VirtualClock {
+function createClock(): VirtualClock {
   return createVirtualClock(async () => {
     for (let i = 0; i < 3; i++) await new Promise<void>((resolve) => setImmediate(resolve));
   });

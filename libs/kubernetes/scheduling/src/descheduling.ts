@@ -28,7 +28,7 @@ const strategyOfFilter: Readonly<Record<string, DeschedulingStrategy>> = {
 };
 
 /** Whether the pod may be evicted: its owner replaces it, and it loses no data. */
-export function isMovable({ pod, priority, terminating }: PodInfo): boolean {
+function isMovable({ pod, priority, terminating }: PodInfo): boolean {
   const { metadata, spec } = pod;
   const annotations = metadata.annotations ?? {};
   if (terminating || keepAnnotation in annotations || resourceClaimsOf(pod).length > 0) return false;

@@ -1,5 +1,5 @@
 // The formats and queries of cluster logs.
-export type { Chunk, ChunkHeader, Line, Run, SentChunk } from "./chunk.ts";
+export type { ChunkHeader, Line, Run, SentChunk } from "./chunk.ts";
 export {
   areValidLines,
   countLines,

@@ -3,10 +3,10 @@ export type { CgroupDriver, Cgroups } from "./config/cgroup-parent.ts";
 export type { HostProcess } from "./component-pod.ts";
 export { componentPod, componentStatus, isComponentPod, parseHostProcesses } from "./component-pod.ts";
 export { cgroupDirectory, cgroupName, cgroupParent, podCgroupPath } from "./config/cgroup-parent.ts";
-export type { ContainerUser, ImageUser } from "./config/container-user.ts";
+export type { ImageUser } from "./config/container-user.ts";
 export { needsImageUser, containerUser } from "./config/container-user.ts";
-export type { Environment, EnvironmentInput, References } from "./config/environment.ts";
-export { environmentOf, expandReferences, fieldValue } from "./config/environment.ts";
+export type { References } from "./config/environment.ts";
+export { environmentOf, expandReferences } from "./config/environment.ts";
 export {
   containerHashAnnotation,
   containerLogPath,
@@ -36,11 +36,11 @@ export { sysctlPatternProblem, sysctlVerdict } from "./config/sysctls.ts";
 export type { IdRange } from "./config/user-namespace.ts";
 export { formatIdRange, freeIdRange, parseIdRange, podIdPool, withMappedMounts } from "./config/user-namespace.ts";
 export { LogLines, TailFinder } from "./logs/log-lines.ts";
-export type { LogOptions, LogOptionsResult } from "./logs/log-options.ts";
+export type { LogOptions } from "./logs/log-options.ts";
 export { parseLogOptions } from "./logs/log-options.ts";
 export { LogTail } from "./logs/log-tail.ts";
 export { previousAttempt } from "./logs/previous-run.ts";
-export type { ImageState, PodMemory, ProbeView, SetupFailure, Verdict } from "./memory.ts";
+export type { PodMemory, ProbeView, Verdict } from "./memory.ts";
 export {
   imageState,
   markedFailed,
@@ -79,10 +79,10 @@ export {
   statusDiffers,
   statusPatch,
 } from "./node/node-object.ts";
-export type { PlanInput, PodAction, PodPlan } from "./plan/plan-pod.ts";
-export { planPod, planRemoval, startMs } from "./plan/plan-pod.ts";
+export type { PodAction, PodPlan } from "./plan/plan-pod.ts";
+export { planPod, planRemoval } from "./plan/plan-pod.ts";
 export { adoptedProbes } from "./probe/adopted-probes.ts";
-export type { ProbeKind, ProbeState } from "./probe/probe-state.ts";
+export type { ProbeKind } from "./probe/probe-state.ts";
 export { afterProbe, initialProbeState, probePort, probesOf, wantsRestart } from "./probe/probe-state.ts";
 export {
   ephemeralContainers,
@@ -94,9 +94,7 @@ export {
   mainContainers,
   runsToCompletion,
   podLabel,
-  pullPolicy,
   restartsAfter,
-  specHash,
   targetContainer,
 } from "./pod-spec.ts";
 export { restartAtMs } from "./restart-backoff.ts";
@@ -112,7 +110,7 @@ export type { ResourceAmounts } from "./resources/amounts.ts";
 export { amountsOfContainer, amountsOfPod } from "./resources/amounts.ts";
 export type { Allocation } from "./resources/allocation.ts";
 export { actualAllocation, reportedAllocation, wantedAllocation, withAllocation } from "./resources/allocation.ts";
-export { type ContainerCgroupOptions, linuxResources } from "./resources/linux-resources.ts";
+export { type ContainerCgroupOptions, linuxResources, sandboxResources } from "./resources/linux-resources.ts";
 export { hugePageCapacity, type HugePagePool, podHugePages, unlimitedHugePages } from "./resources/huge-pages.ts";
 export type { HostCapacity, Reservation } from "./resources/reservations.ts";
 export {
@@ -126,16 +124,13 @@ export { shutdownGroups, type ShutdownPeriod, shutdownRejection, shutdownVerdict
 export type { CgroupSettings } from "./resources/cgroup-settings.ts";
 export { qosCgroupSettings, cgroupFiles, podCgroupSettings, sliceProperties } from "./resources/cgroup-settings.ts";
 export type { PendingResize, ResizeVerdict } from "./resources/resize.ts";
-export { isResizing, pendingResize, resizeVerdict, resourcesText } from "./resources/resize.ts";
+export { pendingResize, resourcesText } from "./resources/resize.ts";
 export { unsupportedReason } from "./unsupported.ts";
 export { waitsChangeMs } from "./status/container-status.ts";
 export { resizeConditionTypes } from "./status/resize-conditions.ts";
-export type { PodStatusInput } from "./status/pod-status.ts";
 export { podStatus } from "./status/pod-status.ts";
-export { qosClassOf as qosClass } from "@keelson/api";
-export type { MountInput, MountPlan, MountPlans, Propagation } from "./volumes/container-mounts.ts";
+export type { MountPlan, Propagation } from "./volumes/container-mounts.ts";
 export { containerMounts } from "./volumes/container-mounts.ts";
-export type { HostsFileInput } from "./volumes/hosts-file.ts";
 export { hostsFile } from "./volumes/hosts-file.ts";
 export {
   containerDirectory,
@@ -151,35 +146,26 @@ export { isOnFileServer, mountsUnder, parseMountTable } from "./volumes/mount-ta
 export { nfsMountArguments, type NfsSource } from "./volumes/nfs.ts";
 export { usedVolumes, volumeImageName, volumeImages } from "./volumes/used-volumes.ts";
 export { tokenIssuedMs, tokenLifetime } from "./volumes/token-lifetime.ts";
-export type {
-  FilesSource,
-  VolumeFile,
-  VolumeFiles,
-  VolumeFilesInput,
-  VolumeFilesResult,
-} from "./volumes/volume-files.ts";
+export type { FilesSource, VolumeFile, VolumeFiles } from "./volumes/volume-files.ts";
 export { volumeFiles } from "./volumes/volume-files.ts";
 export type { VolumeSetup } from "./volumes/volume-setup.ts";
 export { mountProblem, persistentVolumeSetup, volumeSetup } from "./volumes/volume-setup.ts";
-export type { StaticPod, StaticPodInput } from "./static-pod.ts";
 export { isMirror, isStatic, mirrorOf, mirrors, staticPod } from "./static-pod.ts";
 export { resizeRetryMs, terminationFileBytesMax } from "./limits.ts";
-export type { TerminationMessageInput } from "./status/termination-message.ts";
 export { fallsBackToLogs, terminationMessage } from "./status/termination-message.ts";
 export { cadvisorMetrics, type ContainerDetails, type PodDetails } from "./stats/cadvisor-metrics.ts";
 export { metricFamily } from "./stats/exposition.ts";
 export { cgroupStatsFiles, parseCgroupStats, parseNetDev } from "./stats/kernel-stats.ts";
-export { RecentUsage, type RecentUsageDocument, type UsagePoint, workloadsOf } from "./stats/recent-usage.ts";
+export { RecentUsage, type RecentUsageDocument, workloadsOf } from "./stats/recent-usage.ts";
 export { resourceMetrics } from "./stats/resource-metrics.ts";
 export type { StatsSummary } from "./stats/summary.ts";
 export { statsSummary } from "./stats/summary.ts";
 export type { ContainerUsage, NodeUsage, FilesystemUsage, Usage, UsageReport } from "./stats/usage.ts";
-export type { PressureSignal, Shortage, Thresholds } from "./pressure/thresholds.ts";
+export type { Shortage, Thresholds } from "./pressure/thresholds.ts";
 export { defaultThresholds, parseThresholds, shortages } from "./pressure/thresholds.ts";
 export { criticalPriority, requested, rankForEviction, rankForPidEviction } from "./pressure/eviction-order.ts";
 export type { StorageUsage } from "./pressure/storage-limits.ts";
 export { diskEmptyDirs, hasStorageLimit, storageVerdict } from "./pressure/storage-limits.ts";
-export * from "./deprecated.ts";
 export type { PodCredential } from "./volumes/volume-files.ts";
 export type { ExpansionProgress } from "./csi/expansion.ts";
 export { awaitsNodeExpansion, expansionStatus, storageBytes, wasExpandedElsewhere } from "./csi/expansion.ts";
@@ -191,3 +177,7 @@ export { chooseDevices, deviceChoice, extendedLimits } from "./devices/assignmen
 export { withDevices } from "./devices/container-config.ts";
 export { machineInfo } from "./node/machine-info.ts";
 export { volumeMetrics } from "./stats/volume-metrics.ts";
+export { isClaimedResource } from "./devices/claimed-resources.ts";
+export { type MemoryQos, podMemoryQos, protectedBytes } from "./resources/memory-qos.ts";
+export { type NodeStalls, parsePsi, stallResources, type Stalls } from "./stats/pressure-stalls.ts";
+export { type Cpu, exclusiveCpuCount, formatCpuList, parseCpuList, takeCpus } from "./resources/cpu-sets.ts";

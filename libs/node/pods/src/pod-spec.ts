@@ -27,7 +27,7 @@ export function targetContainer(pod: Pod, { name }: Container): string | undefin
   return own === "" ? undefined : own;
 }
 
-export function restartPolicy(pod: Pod): string {
+function restartPolicy(pod: Pod): string {
   return pod.spec?.restartPolicy ?? "Always";
 }
 

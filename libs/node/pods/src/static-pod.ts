@@ -1,7 +1,14 @@
 // Static pods, which a node runs from local manifests with or without an API server. Each is represented in the API by
 // a mirror pod, which is never run and carries the static pod's status.
-import { builtinKinds, decodeBody, formatTime, mirrorAnnotation, type Pod, strategyOf } from "@keelson/api";
-import { referencedResource } from "@keelson/api/internal";
+import {
+  builtinKinds,
+  decodeBody,
+  formatTime,
+  mirrorAnnotation,
+  type Pod,
+  referencedResource,
+  strategyOf,
+} from "@keelson/api";
 import { fingerprint } from "./fingerprint.ts";
 
 const sourceAnnotation = "kubernetes.io/config.source";

@@ -6,3 +6,4 @@ export { TunnelTranslator } from "./forward/tunnel.ts";
 export { readingProtocols, ReadingTranslator } from "./reading/reading-translator.ts";
 export type { Translator } from "./translator.ts";
 export { WebSocketEnd } from "./websocket/server-end.ts";
+export { type ExecEnd, execProtocols, SpdyExecEnd, WebSocketExecEnd } from "./exec/runtime-end.ts";

@@ -5,30 +5,17 @@ export { createNodeCiphers } from "./node/ciphers.ts";
 export { createNodeClock } from "./node/clock.ts";
 export { createNodeConnections } from "./node/connections.ts";
 export { createNodeDatagrams } from "./node/datagrams.ts";
-export { lockDirectory } from "./node/directory-lock.ts";
-export { requireFreeSpace } from "./node/free-space.ts";
 export { createNodeDisk } from "./node/disk.ts";
 export { createNodeFileTree } from "./node/file-tree.ts";
 export { createNodeEntropy } from "./node/entropy.ts";
-export { serveHealth, splitAddress } from "./node/health-server.ts";
-export { createNodeLifelines } from "./node/lifelines.ts";
-export { createNodeNames } from "./node/names.ts";
 export { createNodeNetProbe } from "./node/net-probe.ts";
 export { createNodePrograms } from "./node/programs.ts";
-export type { BaseWorld, MainOptions, ParsedConfig } from "./node/run-main.ts";
-export { runLeader } from "./node/run-leader.ts";
-export { productVersion, runMain } from "./node/run-main.ts";
 export { createNodeSecrets } from "./node/secrets.ts";
-export { journalVariable, stderrIsJournal, takeServiceManager } from "./node/service-manager.ts";
 export { readTextFile } from "./node/text-file.ts";
-export type { LoggerOptions } from "./telemetry/logger.ts";
-export { createLogger } from "./telemetry/logger.ts";
 export { createMetrics } from "./telemetry/metrics.ts";
-export type { NodeTelemetry, NodeTelemetryOptions } from "./telemetry/telemetry.ts";
 export { createNodeTelemetry } from "./telemetry/telemetry.ts";
 // HTTP: servers (HTTP/2 and HTTP/1.1 with TLS) and pooled clients.
 export { createNodeHttpClient } from "./http/client.ts";
-export { compressGzip, compressGzipPieces } from "./http/compress.ts";
 export { createNodeHttpServer } from "./http/server.ts";
 // HTTP reverse proxy
 export { createNodeHttpRelay } from "./relay/relay.ts";
@@ -36,17 +23,11 @@ export { createNodeHttpRelay } from "./relay/relay.ts";
 export { createGrpcClient } from "./grpc/rpc-client.ts";
 export { createGrpcServer } from "./grpc/rpc-server.ts";
 // identity: service account token keys, and signing of certificate requests
-export type { AuthorityFiles } from "./identity/certificate-authority.ts";
 export { createCertificateAuthority } from "./identity/certificate-authority.ts";
 export { createOwnCertificates } from "./identity/own-certificates.ts";
-export { createSelfSigned } from "./identity/self-signed.ts";
-export { readRevocationList } from "./identity/revocation-list.ts";
-export type { JwtKeys } from "./identity/tokens.ts";
-export { createJwtKeys, verifyJwt } from "./identity/tokens.ts";
+export { verifyJwt } from "./identity/tokens.ts";
 // nats: the event bus
-export type { NatsCredentials, NatsOptions } from "./nats/connection.ts";
 export { createNatsEventBus } from "./nats/event-bus.ts";
 export { openEventBus } from "./nats/open-event-bus.ts";
 // lmdb: ordered tables on disk
 export { openLmdbStorage } from "./lmdb/lmdb-storage.ts";
-export * from "./deprecated.ts";

@@ -1,9 +1,8 @@
 // The bottom layer, which every other package may import. It has no clock, randomness or I/O.
 export { assert, AssertionFailure, must, unreachable } from "./assert.ts";
 export { backoffMs, nextBackoffMs, withJitter } from "./backoff.ts";
-export type { Base64Result } from "./base64.ts";
 export { decodeBase64, decodeBase64Loose, encodeBase64, encodeBase64Url } from "./base64.ts";
-export type { Brand, LogIndex, Revision, Term } from "./brand.ts";
+export type { LogIndex, Revision, Term } from "./brand.ts";
 export { logIndex, revision, term } from "./brand.ts";
 export {
   compareBytes,
@@ -28,7 +27,7 @@ export {
   subjectOfCertificate,
   subjectOfRequest,
 } from "./certificate-subject.ts";
-export { closest } from "./closest.ts";
+export { closest, mistypedName } from "./closest.ts";
 export { accelerateCrc32c, crc32c } from "./crc32c.ts";
 export { Deque } from "./deque.ts";
 export { type DerElement, derElements, membersOf, oidOf, sequenceIn, tags } from "./der.ts";
@@ -36,7 +35,6 @@ export { InFlightMap } from "./in-flight-map.ts";
 export { isDockerLogRecord, toCriLogRecord } from "./docker-log.ts";
 export { documentText } from "./document-text.ts";
 export { formatDuration, parseDuration } from "./duration.ts";
-export type { AppErrorOptions } from "./errors.ts";
 export { AppError, messageOf } from "./errors.ts";
 export { fnv32, fnv32Offset, fnv32Step, fnv32Text, fnv64 } from "./fnv.ts";
 export { MinHeap } from "./heap.ts";
@@ -53,3 +51,9 @@ export { shellWord } from "./shell.ts";
 export { lengthOfVarint, putVarint, readVarint } from "./varint.ts";
 export { kubernetesGitVersion, productVersion } from "./version.ts";
 export { DecayingPeak } from "./decaying-peak.ts";
+export { LruCache } from "./lru-cache.ts";
+export { memoizedOnFiles } from "./memoized-on-files.ts";
+export { checkOptions, type OptionRules } from "./option-checker.ts";
+export { joinPaths } from "./join-paths.ts";
+export { scanTar } from "./tar-reader.ts";
+export { fitsTarHeader, sizeOf, tar, type TarEntry } from "./tar-writer.ts";

@@ -10,7 +10,7 @@ import {
   windowUpdatesPerSecond,
 } from "./limits.ts";
 
-export class Budget {
+class Budget {
   readonly #name: string;
   readonly #burst: number;
   readonly #perMs: number;

@@ -2,7 +2,7 @@
 // computed once.
 
 /** What HPACK and SETTINGS_MAX_HEADER_LIST_SIZE add to each field (RFC 7541 §4.1). */
-export const fieldOverheadBytes = 32;
+const fieldOverheadBytes = 32;
 
 export class HeaderField {
   readonly name: string;

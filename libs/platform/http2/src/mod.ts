@@ -4,7 +4,7 @@ export { Connection } from "./connection.ts";
 export { errorCode } from "./errors.ts";
 export { HeaderList } from "./hpack-encoder.ts";
 export { outputBytesSoftMax } from "./limits.ts";
-export type { Headers, MessageHead } from "./message-head.ts";
+export type { MessageHead } from "./message-head.ts";
 export { joinValues } from "./message-head.ts";
 export type { Role } from "./settings.ts";
 export type { StreamReceiver } from "./stream.ts";

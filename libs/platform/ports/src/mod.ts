@@ -20,7 +20,7 @@ export type {
   StreamConfig,
   StreamState,
 } from "./event-bus.ts";
-export type { FileFacts, FileKind, FileSpace, FileTree, Ownership, PinnedFile } from "./file-tree.ts";
+export type { FileFacts, FileKind, FileTree, Ownership, PinnedFile } from "./file-tree.ts";
 export type {
   HttpClient,
   ClientTls,
@@ -99,7 +99,6 @@ export type { OwnedScope, Scope } from "./scope.ts";
 export type { SelfSignedOrder, Secrets, Sha256, TokenSigner, TokenSignerOptions } from "./secrets.ts";
 export { bcryptCosts } from "./secrets.ts";
 export type {
-  AttributeValue,
   Attributes,
   Counter,
   Gauge,

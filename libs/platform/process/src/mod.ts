@@ -1,7 +1,6 @@
 // What every main.ts needs: flags, scopes, certificate reloading, and the service interface.
-export type { Flag, FlagSources, FlagSpec, FlagValues, FlagsResult } from "./flags.ts";
+export type { Flag, FlagSources, FlagSpec, FlagValues } from "./flags.ts";
 export { flagsHelp, parseFlags } from "./flags.ts";
-export type { ScopeOptions } from "./scope.ts";
 export { createScope } from "./scope.ts";
 export type { Service } from "./service.ts";
 export type { TlsFiles, TlsWatchOptions } from "./tls/live-tls.ts";
@@ -11,4 +10,16 @@ export { writeAtomically } from "./write-atomically.ts";
 export { openSslCiphers } from "./tls/cipher-suites.ts";
 export { LiveFiles } from "./tls/live-files.ts";
 export { findArping, type VirtualIp, VirtualIps } from "./virtual-ips.ts";
-export { healthCheckMetrics, type HealthCheckResult } from "./health-check-metrics.ts";
+export { healthCheckMetrics } from "./health-check-metrics.ts";
+export {
+  type EventLogAccess,
+  eventLogAccessOf,
+  eventLogFlags,
+  natsAccessFlags,
+  natsAccessOf,
+  type NatsAccess,
+} from "./nats-flags.ts";
+export { monitoringAuthorization, monitoringUser } from "./monitoring-password.ts";
+export { monitorNftables, ownTransaction } from "./nft-monitor.ts";
+export { Turns } from "./turns.ts";
+export { type ComponentDescription, createZPages, flagTexts, isLoopbackClient, type ZPages } from "./z-pages.ts";

@@ -8,27 +8,19 @@ export { createMemoryDisk } from "./memory-disk.ts";
 export type { MemoryMachine } from "./memory-machine.ts";
 export { createMemoryMachine } from "./memory-machine.ts";
 // An in-memory `nft`.
-export type { MemoryNft, MemoryTable } from "./memory-nft.ts";
+export type { MemoryNft } from "./memory-nft.ts";
 export { createMemoryNft } from "./memory-nft.ts";
 // Time and peers of a group in one process.
 export type { VirtualClock } from "./virtual-clock.ts";
 export { createVirtualClock } from "./virtual-clock.ts";
-export type { MemoryPeerNetwork } from "./memory-peers.ts";
 export { createMemoryPeerNetwork } from "./memory-peers.ts";
 // The kernel: events in virtual time, processes, network, disk.
-export type { Scheduled, SchedulerOptions } from "./scheduler.ts";
 export { Scheduler } from "./scheduler.ts";
-export type { SimProcessOptions, WakeKind } from "./sim-process.ts";
 export { SimProcess } from "./sim-process.ts";
 export { withoutHostTimeAndRandomness } from "./sentinel.ts";
-export type { LinkConditions, NetworkCounts } from "./sim-network.ts";
 export { SimNetwork } from "./sim-network.ts";
-export type { SimRpcOptions } from "./sim-rpc.ts";
 export { createSimNetProbe, createSimRpcClient, createSimRpcServer } from "./sim-rpc.ts";
-export type { SimHttpOptions } from "./sim-http.ts";
 export { createSimHttpClient, createSimHttpServer } from "./sim-http.ts";
-export type { DiskCounts, DiskConditions, SimDiskOptions } from "./sim-disk.ts";
+export type { DiskCounts, DiskConditions } from "./sim-disk.ts";
 export { createSimDisk, createSimStorage } from "./sim-disk.ts";
-export type { BusCounts, BusConditions } from "./sim-bus.ts";
 export { SimBusServers } from "./sim-bus.ts";
-export * from "./deprecated.ts";

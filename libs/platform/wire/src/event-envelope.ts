@@ -70,7 +70,7 @@ export interface Beacon {
 }
 
 /** Format version written and accepted. */
-export const envelopeVersion = 1;
+const envelopeVersion = 1;
 
 const prefixBytes = 9;
 const packr = new Packr({ useRecords: false, mapsAsObjects: false, moreTypes: false, variableMapSize: true });

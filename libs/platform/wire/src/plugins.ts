@@ -5,3 +5,4 @@ export * as dra from "./gen/k8s-io-kubelet-pkg-apis-dra-v1.ts";
 export * as pluginregistration from "./gen/pluginregistration.ts";
 export * as podresources from "./gen/v1.ts";
 export * as podsapi from "./gen/v1alpha1.ts";
+export { ExternalJWTSigner } from "./gen/v1.ts";

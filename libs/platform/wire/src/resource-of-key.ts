@@ -7,7 +7,7 @@
 export const otherResource = "_";
 
 /** A segment longer than this does not name a resource (bytes). */
-export const resourceSegmentBytesMax = 253;
+const resourceSegmentBytesMax = 253;
 
 const slash = 0x2f;
 const dot = 0x2e;

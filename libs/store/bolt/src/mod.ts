@@ -1,6 +1,6 @@
 // Reads and writes files of bbolt, etcd's storage engine.
 export { damaged } from "./damaged.ts";
-export { type BoltBucket, type BoltFile, type BoltReading, openBolt, readBucket, type Wanted } from "./read.ts";
+export { type BoltFile, type BoltReading, openBolt, readBucket, type Wanted } from "./read.ts";
 export { readMeta } from "./meta.ts";
 export type { BoltRow } from "./page.ts";
 export { boltFileBytes, type BucketSize, type BucketToWrite, writeBolt } from "./write.ts";

@@ -1,10 +1,8 @@
 // A client's connection to all members, and the ways to send a request: repeatedly, at most once, or as a transaction.
 // An abort ends the caller's wait at once. It cannot call back a write, so that then fails with `store.uncertain`.
 import { readFileSync } from "node:fs";
-import { AppError, type Init } from "@keelson/base";
-import { checkOptions } from "@keelson/base/internal";
-import { BalancedChannel, type ConnectedEtcdClient, createEtcdClient } from "@keelson/feeds";
-import { uncertain } from "@keelson/feeds/internal";
+import { AppError, checkOptions, type Init } from "@keelson/base";
+import { BalancedChannel, type ConnectedEtcdClient, createEtcdClient, uncertain } from "@keelson/feeds";
 import {
   type Clock,
   type Entropy,

@@ -1,6 +1,5 @@
 // Leader elections, as in Go's concurrency package and `etcdctl elect`: a lock whose key has a value that others can read.
-import type { Init } from "@keelson/base";
-import { checkOptions } from "@keelson/base/internal";
+import { checkOptions, type Init } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type Data, type Decoded, type Encoding, type Entry, entryDecoder, type ReadOptions } from "./entries.ts";

@@ -1,7 +1,6 @@
 // A lease that renews itself. The store counts the TTL from when a renewal arrives, and the client from when it was sent.
 // So the client gives a lease up before the store can expire it, unless the client's process stands still.
-import { AppError, messageOf } from "@keelson/base";
-import { checkOptions } from "@keelson/base/internal";
+import { AppError, checkOptions, messageOf } from "@keelson/base";
 import type { OwnedScope, Timer } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import type { CallOptions, Connection } from "./connection.ts";

@@ -2,9 +2,8 @@
 // lease, and the key with the lowest create revision holds the lock. That revision is the fencing token.
 // By default each attempt has a lease of its own, and ends by revoking it. So two attempts of one client exclude each other, and
 // a delayed request cannot bring a key back. shared-lease.ts gives the same for a lease of the caller.
-import { AppError, emptyBytes, type Init, messageOf, must, utf8 } from "@keelson/base";
-import { checkOptions } from "@keelson/base/internal";
-import { settlesWithin } from "@keelson/feeds/internal";
+import { AppError, checkOptions, emptyBytes, type Init, messageOf, must, utf8 } from "@keelson/base";
+import { settlesWithin } from "@keelson/feeds";
 import { etcdserverpb } from "@keelson/wire";
 import { type CallOptions, type Connection, isTransient, onAbort } from "./connection.ts";
 import { type Data, type KeyRange, keysWithPrefix, toBytes } from "./entries.ts";

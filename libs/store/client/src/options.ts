@@ -1,7 +1,7 @@
 // The options of each call, and their check. An option that a call would ignore, or that is empty and would widen or weaken
 // it, is a TypeError.
 import { inspect } from "node:util";
-import { checkOptions, type OptionRules } from "@keelson/base/internal";
+import { checkOptions, type OptionRules } from "@keelson/base";
 
 const guardInPlaceOfOptions = { key: "Pass a guard as { guard }", lock: "Pass { guard: lock.guard }" };
 const unguarded = { guard: "Only put, swap, delete and transaction take one" };

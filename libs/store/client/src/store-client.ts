@@ -1,8 +1,7 @@
 // The interface of the store's client library, and its assembly.
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock, createNodeEntropy, createNodeNames } from "@keelson/adapters/node";
-import type { Init } from "@keelson/base";
-import { checkOptions, type OptionRules } from "@keelson/base/internal";
+import { checkOptions, type Init, type OptionRules } from "@keelson/base";
 import type { RpcMethod } from "@keelson/ports";
 import { type RevisionWatch, type Watch, type WatchOptions, watchPrefix, watchRevisions } from "./changes.ts";
 import { type CallOptions, type ClientPorts, Connection, type StoreOptions } from "./connection.ts";

@@ -1,7 +1,6 @@
 // Transactions as callers write them, and their translation to etcd's Txn. A field that is misspelt or undefined is
 // rejected, because leaving it out could make a conditional write unconditional.
-import { AppError, type Init, must } from "@keelson/base";
-import { checkOptions } from "@keelson/base/internal";
+import { AppError, checkOptions, type Init, must } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import type { Connection } from "./connection.ts";
 import {

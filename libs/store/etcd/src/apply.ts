@@ -2,16 +2,7 @@
 // error, depending only on the state and the entry. Each step runs inside a storage write. Only deletes,
 // transactions and the ends of leases can take more than one.
 import { assert, emptyBytes, type LogIndex, type Revision, revision as toRevision, utf8 } from "@keelson/base";
-import type {
-  MvccStore,
-  RevisionLog,
-  RevisionRecord,
-  StepMeter,
-  Steps,
-  StoredRevision,
-  TxnOptions,
-  WriteTxn,
-} from "@keelson/mvcc";
+import type { MvccStore, RevisionLog, RevisionRecord, StepMeter, Steps, TxnOptions, WriteTxn } from "@keelson/mvcc";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { mayAdminister, mayAskAnything, mayDelete, mayPut, mayTransact, mayUseLease } from "./authorize.ts";
 import type { Actor, ApplyResponse, ApplyResult, EtcdError, LeaseInfo, Outcome, StateEntry } from "./contract.ts";
@@ -45,11 +36,6 @@ class Applied implements ApplyResult {
 
   get record(): RevisionRecord | undefined {
     return this.madeRevision ? this.#log.record(this.revision) : undefined;
-  }
-
-  get large(): StoredRevision | undefined {
-    const stored = this.madeRevision ? this.#log.openFrom(this.revision) : undefined;
-    return stored?.readSinglePage() === undefined ? stored : undefined;
   }
 }
 

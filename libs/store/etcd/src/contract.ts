@@ -81,8 +81,6 @@ export interface ApplyResult {
   readonly madeRevision: boolean;
   /** The revision that this entry created, if any. Decoded whole on every access, so a member uses `openRevision`. */
   readonly record: RevisionRecord | undefined;
-  /** @deprecated The same revision if it has several pages. Use `StoreState.openRevision`. */
-  readonly large?: StoredRevision | undefined;
 }
 
 /** A range answer in wire form. */

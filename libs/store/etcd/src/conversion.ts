@@ -5,12 +5,14 @@ import { AppError } from "@keelson/base";
 import {
   clearTables,
   currentGeneration,
+  dataFormat,
+  OldTables,
   openTables,
+  readFormat,
   setCurrentGeneration,
   type Steps,
   type StepSize,
 } from "@keelson/mvcc";
-import { dataFormat, OldTables, readFormat } from "@keelson/mvcc/internal";
 import type { OrderedStorage } from "@keelson/ports";
 import { conversionGrowthMax, conversionSpareBytes } from "./limits.ts";
 import { convertedKey } from "./log-maintenance.ts";

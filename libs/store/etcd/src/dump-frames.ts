@@ -1,8 +1,7 @@
 // Splits a dump, which may arrive in arbitrary chunks, into its parts. A part is emitted only when the running checksum
 // is correct. Only zeros may follow the end, because a backup file is padded.
 import { AppError, crc32c, readVarint } from "@keelson/base";
-import type { Steps } from "@keelson/mvcc";
-import { ArrivingBytes, decodeU32 } from "@keelson/mvcc/internal";
+import { ArrivingBytes, decodeU32, type Steps } from "@keelson/mvcc";
 import { storepb, WireError } from "@keelson/wire";
 import { eventsTag, framePrefixBytes } from "./dump.ts";
 

@@ -4,8 +4,7 @@
 // small data is copied at once, keys are read at that revision in short scans, and the sweep is held back. Each chunk
 // takes a step, and an empty one only lets the caller yield to the event loop.
 import { concatBytes, crc32c, emptyBytes, lengthOfVarint, logIndex, putVarint, revision, term } from "@keelson/base";
-import { type PastView, scanPages } from "@keelson/mvcc";
-import { encodeU32, type PagedRun, pagedRunsBetween } from "@keelson/mvcc/internal";
+import { encodeU32, type PagedRun, pagedRunsBetween, type PastView, scanPages } from "@keelson/mvcc";
 import { storepb } from "@keelson/wire";
 import type { StateDump } from "./contract.ts";
 import { heldChunks } from "./held-reads.ts";

@@ -5,7 +5,7 @@
 // It leaves the values out, because an erasure overwrites past ones. Within one past of a store, a key's revision
 // determines its value; that a backup is of one past is proved by the state hashes.
 import { crc32c } from "@keelson/base";
-import { valueSpan } from "@keelson/mvcc/internal";
+import { valueSpan } from "@keelson/mvcc";
 import { mvccpb } from "@keelson/wire";
 
 /** The hash after a key was added. */

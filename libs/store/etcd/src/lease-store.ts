@@ -108,7 +108,7 @@ export function leaseOfRow({ id, ttlSeconds, deadlineMs }: storepb.LeaseRow): Le
 }
 
 /** The row key that attaches `key` to the lease. */
-export function attachmentKey(id: bigint, key: Uint8Array): Uint8Array {
+function attachmentKey(id: bigint, key: Uint8Array): Uint8Array {
   const out = new Uint8Array(8 + key.length);
   out.set(encodeId(id));
   out.set(key, 8);

@@ -21,14 +21,9 @@ export type {
   EtcdError,
   HashKv,
   LeaseInfo,
-  LeaseView,
-  LoadOptions,
   Outcome,
   PinnedRevision,
   RangeAnswer,
-  RangeReadOptions,
-  StateDatabase,
-  StateDump,
   StateEntry,
   StateLoader,
   StoreState,
@@ -36,11 +31,10 @@ export type {
 export { etcdErrors } from "./errors.ts";
 export { inKeyRange, type KeyRange, keyRange } from "./key-range.ts";
 export { prepareLeaseGrant, timeToLive } from "./lease-requests.ts";
-export { leaseTtlSecondsMax, txnOpsMaxDefault } from "./limits.ts";
-export { clusterTimeStamp, encodeProposal, stampClusterTime } from "./proposal.ts";
+export { txnOpsMaxDefault } from "./limits.ts";
+export { clusterTimeStamp, decodeProposal, encodeProposal, stampClusterTime } from "./proposal.ts";
 export {
   checkDeleteRange,
-  type Checked,
   checkLeaseGrant,
   checkPut,
   checkRange,
@@ -48,20 +42,24 @@ export {
   checkTxn,
 } from "./request-checks.ts";
 export type { DatabaseLoader } from "./database/database-loader.ts";
-export { type DatabaseStatus, readDatabaseStatus } from "./database/database-status.ts";
-export { dataFormat } from "@keelson/mvcc/internal";
+export { readDatabaseStatus } from "./database/database-status.ts";
+export { dataFormat } from "@keelson/mvcc";
 export { noRoomToConvert, roomToConvert, storedFormat } from "./conversion.ts";
-export { badDump, DumpFrames } from "./dump-frames.ts";
-export { restoredPosition } from "./new-history.ts";
+export { DumpFrames } from "./dump-frames.ts";
+export { clockWaitMs, type Rebirth, recoveryRevision, restoredPosition } from "./new-history.ts";
 export { isSnapshotBlock, snapshotBlockBytes, snapshotDigestBytes } from "./snapshot-file.ts";
 export { createStoreState, openStoreState, type StoreStateOptions } from "./store-state.ts";
 export { isReadOnlyTxn, isSerializableTxn } from "./txn.ts";
 export {
   encodeEvents,
+  measureEventsInSteps,
   readWatchCreate,
   selectEvents,
   selectEventsInSteps,
-  type WatchCreation,
   type WatchSelection,
 } from "./watch-events.ts";
-export * from "./deprecated.ts";
+export { DuplicateFilter } from "./sessions/duplicate-filter.ts";
+export { rebuildResponse } from "./sessions/txn-outcome.ts";
+export { type ImportEnd, readDatabaseSettings, StateImport } from "./database/state-import.ts";
+export { heldChunks, stateReplaced } from "./held-reads.ts";
+export { isCopy } from "./copy/copy-frames.ts";

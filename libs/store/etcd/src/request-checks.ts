@@ -1,8 +1,7 @@
 // Stateless request validation, in etcd's order of checks. The handlers run it before proposing. It runs again when an
 // entry is applied, so that no entry can crash a member.
-import { isFiltered } from "@keelson/mvcc/internal";
 import { etcdserverpb } from "@keelson/wire";
-import { keyBytesMax } from "@keelson/mvcc";
+import { isFiltered, keyBytesMax } from "@keelson/mvcc";
 import type { EtcdError } from "./contract.ts";
 import { etcdErrors } from "./errors.ts";
 import { leaseTtlSecondsMax, txnDepthMax } from "./limits.ts";

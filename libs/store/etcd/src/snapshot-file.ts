@@ -6,7 +6,7 @@ import { equalBytes, utf8 } from "@keelson/base";
 export const snapshotBlockBytes = 512;
 export const snapshotDigestBytes = 32;
 
-export const snapshotTitle = utf8("keelson store snapshot 1\n");
+const snapshotTitle = utf8("keelson store snapshot 1\n");
 
 /** True when `block`, the first block of a file, is this format's header. */
 export function isSnapshotBlock(block: Uint8Array): boolean {

@@ -3,8 +3,7 @@
 import { concatBytes, crc32c, createPrng, must, utf8 } from "@keelson/base";
 import { storepb } from "@keelson/wire";
 import { expect, test } from "vitest";
-import { isCopy } from "../src/internal.ts";
-import { createStoreState, type StoreState } from "../src/mod.ts";
+import { createStoreState, isCopy, type StoreState } from "../src/mod.ts";
 import { Harness, key } from "./harness.ts";
 
 /** A state with ten files, leased keys and deleted ones. */

@@ -3,14 +3,7 @@
 import { expect, test } from "vitest";
 import { utf8 } from "@keelson/base";
 import { MemoryStorage } from "@keelson/sim";
-import {
-  ClusterTime,
-  createStoreState,
-  etcdErrors,
-  minLeaseTtlSeconds,
-  prepareLeaseGrant,
-  timeToLive,
-} from "../src/mod.ts";
+import { ClusterTime, createStoreState, etcdErrors, prepareLeaseGrant, timeToLive } from "../src/mod.ts";
 import { errorOf, Harness, key, responseOf } from "./harness.ts";
 
 test("grant, duplicate grant, bad grants", () => {
@@ -29,7 +22,6 @@ test("grant, duplicate grant, bad grants", () => {
 });
 
 test("what the proposer decides: id, least TTL", () => {
-  expect(minLeaseTtlSeconds(1000)).toBe(2);
   const request = { ID: 0n, TTL: 1 };
   expect(prepareLeaseGrant(request, { minTtlSeconds: 2, newId: 99n })).toEqual({ ID: 99n, TTL: 2 });
   expect(prepareLeaseGrant({ ID: 3n, TTL: 60 }, { minTtlSeconds: 2, newId: 99n })).toEqual({ ID: 3n, TTL: 60 });

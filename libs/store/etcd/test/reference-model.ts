@@ -19,7 +19,6 @@ export interface ModelEvent {
 
 type State = ReadonlyMap<string, ModelKv>;
 type Draft = { map: Map<string, ModelKv>; events: ModelEvent[]; revision: number };
-export type ModelResult = { error: string } | { response: unknown };
 
 export const str = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1");
 

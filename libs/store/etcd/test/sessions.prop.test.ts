@@ -5,9 +5,8 @@ import { runAtOnce } from "@keelson/mvcc";
 import { MemoryStorage } from "@keelson/sim";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { expect, test } from "vitest";
-import { DuplicateFilter, rebuildResponse } from "../src/internal.ts";
 import { sessionLifetimeMs, sessionResultsMax, sessionsMax } from "../src/limits.ts";
-import { createStoreState, encodeProposal, type StoreState } from "../src/mod.ts";
+import { createStoreState, DuplicateFilter, encodeProposal, rebuildResponse, type StoreState } from "../src/mod.ts";
 import { Harness, key, responseOf } from "./harness.ts";
 
 const { TxnRequest, TxnResponse } = etcdserverpb;

@@ -121,12 +121,13 @@ class Twins {
   }
 
   #compareResults(result: ApplyResult, expected: ApplyResult): void {
-    const { outcome, large, record } = result;
+    const { outcome, record } = result;
     if (outcome.ok && outcome.value.op === "deleteRange" && outcome.value.omitsPrevKvs === true) reach("omitted");
     else deepEqual(outcome, expected.outcome);
     deepEqual(record, expected.record);
     this.#compareLeaseKeys(this.#stepped);
-    if (large === undefined || record === undefined) return;
+    const large = record && this.#stepped.openRevision(record.revision);
+    if (large?.isLarge !== true || record === undefined) return;
     reach("large");
     const { key: from, rangeEnd } = spanOf(this.#prng);
     const selection = { range: keyRange(from, rangeEnd), puts: true, deletes: true, prevKv: true };

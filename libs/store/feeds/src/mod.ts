@@ -2,7 +2,6 @@
 export type {
   EventSource,
   Follower,
-  FollowerSource,
   FollowerStatus,
   RepairSink,
   RepairSource,
@@ -10,20 +9,16 @@ export type {
   ResourceFeed,
 } from "./eventlog/contract.ts";
 export { everyResource } from "./eventlog/contract.ts";
-export type { FollowerOptions } from "./eventlog/follower.ts";
 export { createFollower } from "./eventlog/follower.ts";
-export type { EventPublisherConfig, EventPublisherOptions, EventPublisherStatus } from "./eventlog/publisher-loop.ts";
+export type { EventPublisherStatus } from "./eventlog/publisher-loop.ts";
 export { createEventPublisher } from "./eventlog/publisher-loop.ts";
-export type { ResourceFeedOptions } from "./eventlog/resource-feed.ts";
 export { createResourceFeed } from "./eventlog/resource-feed.ts";
-export type { StoreRepairOptions } from "./eventlog/store-repair.ts";
 export { createStoreRepairSource } from "./eventlog/store-repair.ts";
 export type { AuthorSource, WriteCause } from "./cause.ts";
 export { causeBytesMax, causeMetadata, traceOfCause } from "./cause.ts";
 export type {
   ConnectedEtcdClient,
   EtcdClient,
-  EtcdClientOptions,
   StoreEntry,
   StoreRange,
   StoreRangeOptions,
@@ -31,13 +26,14 @@ export type {
 export type { StoreGuard, StoreWrite, StoreWriteOptions } from "./etcd-client/writes.ts";
 export { createEtcdClient, prefixRange } from "./etcd-client/etcd-client.ts";
 export type { KeyErasure, StoreHistory } from "./etcd-client/store-history.ts";
-/** @deprecated Use `StoreHistory`. `HistoryClient` of `@keelson/history` is the client of the history API. */
-export type { StoreHistory as HistoryClient } from "./etcd-client/store-history.ts";
 export type { MemberStatus } from "./etcd-client/member-status.ts";
 export type { ChannelRotation } from "./etcd-client/endpoints.ts";
-export type { StoreWatchEnd, StoreWatchHandler, StoreWatchOptions } from "./etcd-client/watch.ts";
-export type { BalancedOptions } from "./members/balanced-channel.ts";
+export type { StoreWatchHandler } from "./etcd-client/watch.ts";
 export { BalancedChannel } from "./members/balanced-channel.ts";
 export { createNamedClient } from "./members/named-client.ts";
 export type { Credentials } from "./members/login.ts";
 export { undelivered } from "./undelivered.ts";
+export { resolveTargets, type Target } from "./members/targets.ts";
+export { endRpcSpan, rpcAttributes, traceStoreClient } from "./rpc-spans.ts";
+export { hasStatus, uncertain } from "./etcd-client/store-errors.ts";
+export { settlesWithin } from "./settles-within.ts";

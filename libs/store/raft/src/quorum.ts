@@ -30,7 +30,7 @@ export function hasQuorum(conf: ConfState, answered: (id: MemberId) => boolean):
 }
 
 /** Votes needed among `size` voters. */
-export function majority(size: number): number {
+function majority(size: number): number {
   return Math.floor(size / 2) + 1;
 }
 

@@ -18,7 +18,7 @@ import { createRaftGroup } from "../src/raft-group.ts";
 export const ids = [1n, 2n, 3n];
 
 /** Keeps every command applied; what was flushed survives a crash. */
-export class ListMachine implements ReplicatedStateMachine {
+class ListMachine implements ReplicatedStateMachine {
   commands: string[] = [];
   appliedIndex = logIndex(0);
   #term = toTerm(0);

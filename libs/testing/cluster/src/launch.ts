@@ -4,8 +4,7 @@ import { existsSync } from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { AppError } from "@keelson/base";
-import { checkOptions } from "@keelson/base/internal";
+import { AppError, checkOptions } from "@keelson/base";
 import type { ClusterOptions } from "./contract.ts";
 
 export type Host = {

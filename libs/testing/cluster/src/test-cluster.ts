@@ -2,8 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
-import { AppError, messageOf } from "@keelson/base";
-import { checkOptions } from "@keelson/base/internal";
+import { AppError, checkOptions, messageOf } from "@keelson/base";
 import { accessFile, type ClusterAccess, type ClusterOptions, type ResetResult, startTag } from "./contract.ts";
 import { callControl } from "./control-client.ts";
 import { type Host, launchHost, runKeelson } from "./launch.ts";

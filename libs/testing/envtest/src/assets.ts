@@ -14,7 +14,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { memorySettings } from "@keelson/adapters/memory/internal";
+import { memorySettings } from "@keelson/adapters/memory";
 import { makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
 import { AppError, messageOf, shellWord } from "@keelson/base";
 import { ensureBundles, mainOf, ownModulesFlag } from "@keelson/supervisor";

@@ -1,6 +1,5 @@
 // Warnings about objects that are valid, but cannot do their job in this particular cluster.
-import { type KubeObject, stringAt } from "@keelson/api";
-import { isHelmTest, isScripted, isSimulatedNode, realContainersHint } from "@keelson/api/internal";
+import { isHelmTest, isScripted, isSimulatedNode, type KubeObject, realContainersHint, stringAt } from "@keelson/api";
 import type { Lookup } from "../storage/lookup.ts";
 
 export function clusterWarnings(lookup: Lookup, object: KubeObject, definition: string): readonly string[] {

@@ -1,7 +1,6 @@
 // Warns about each field, label or annotation without an effect that a write newly sets, whatever the verb. It never
 // rejects a request.
-import { fieldEffectWarnings, type KubeObject, metadataEffectWarnings } from "@keelson/api";
-import { behaviourWarnings } from "@keelson/api/internal";
+import { behaviourWarnings, fieldEffectWarnings, type KubeObject, metadataEffectWarnings } from "@keelson/api";
 import type { Lookup } from "../storage/lookup.ts";
 import type { AdmissionPlugin } from "./admission.ts";
 import { clusterWarnings, workloadWarnings } from "./cluster-warnings.ts";

@@ -1,5 +1,5 @@
 // The flags that choose and configure admission plugins.
-import { mistypedName } from "@keelson/base/internal";
+import { mistypedName } from "@keelson/base";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import { admissionPluginNames, pluginsInUse } from "./admission.ts";
 import type { DefaultTolerations } from "./pod-defaults.ts";

@@ -1,6 +1,5 @@
 // The plugins that compare a pod with its Node: NodeDeclaredFeatureValidator, PodResizeValidator and PodTopologyLabels.
-import { amountsOf } from "@keelson/admission";
-import { podAmounts } from "@keelson/admission/internal";
+import { amountsOf, podAmounts } from "@keelson/admission";
 import {
   type FailureStatus,
   forbidden,

@@ -1,9 +1,24 @@
 // ResourceQuota: the usage that a request adds must fit every matching quota in its namespace. The usage is checked
 // and charged when the object is stored, in the same transaction.
-import { type Amounts, isInScopes, missingAmounts, subtractAmounts, usageOf } from "@keelson/admission";
-import { isResourceClaim, podsOfExtendedClaims, usageBeyondPod } from "@keelson/admission/internal";
-import { childAt, controllerOf, forbidden, type KubeObject, numberAt, type ResourceQuota } from "@keelson/api";
-import { isExtendedResourceClaim } from "@keelson/api/internal";
+import {
+  type Amounts,
+  isInScopes,
+  isResourceClaim,
+  missingAmounts,
+  podsOfExtendedClaims,
+  subtractAmounts,
+  usageBeyondPod,
+  usageOf,
+} from "@keelson/admission";
+import {
+  childAt,
+  controllerOf,
+  forbidden,
+  isExtendedResourceClaim,
+  type KubeObject,
+  numberAt,
+  type ResourceQuota,
+} from "@keelson/api";
 import { must } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import { resourceAttributes, withField } from "@keelson/rest";

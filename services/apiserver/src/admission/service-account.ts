@@ -17,7 +17,7 @@ import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, type AdmissionRequest, isCore, unchanged } from "./admission.ts";
 import { mountableSecretsProblem } from "./mountable-secrets.ts";
 
-export const tokenMountPath = "/var/run/secrets/kubernetes.io/serviceaccount";
+const tokenMountPath = "/var/run/secrets/kubernetes.io/serviceaccount";
 /** Lifetime of projected tokens; the same value as upstream. */
 const mountedTokenSeconds = 3607;
 

@@ -110,7 +110,7 @@ function headersFor({ request }: RequestContext): HttpHeaders {
 }
 
 /** One header per value, because receivers do not split lists. */
-export function userHeaders({ name, uid, groups, extra }: UserInfo): Readonly<Record<string, readonly string[]>> {
+function userHeaders({ name, uid, groups, extra }: UserInfo): Readonly<Record<string, readonly string[]>> {
   const lists = [
     ["x-remote-user", [name]],
     ["x-remote-uid", uid === "" ? [] : [uid]],

@@ -25,7 +25,7 @@ import {
 } from "@keelson/rest";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { HookWorld, Retries } from "../egress/kubeconfig-hook.ts";
-import type { ObservedGrants } from "../past/observed-grants.ts";
+import type { ObservedGrants } from "./observed-grants.ts";
 import type { AuthorizationMode, AuthorizerStep } from "./authorization-config.ts";
 import { DecisionCache } from "./decision-cache.ts";
 import { createNodeAuthorizer } from "./node-authorizer.ts";

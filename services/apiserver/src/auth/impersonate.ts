@@ -1,7 +1,6 @@
 // Impersonation. The verb `impersonate` lets a requester do all that the other user may. Constrained impersonation
 // (KEP-5284) needs two permissions instead: `impersonate:MODE` on the identity, and `impersonate-on:MODE:VERB` on the request.
-import { badRequest, dnsSubdomainProblems, forbidden } from "@keelson/api";
-import { domainPrefixedPathProblems } from "@keelson/api/internal";
+import { badRequest, dnsSubdomainProblems, domainPrefixedPathProblems, forbidden } from "@keelson/api";
 import { type Attributes, forbiddenMessage, resourceAttributes, type UserInfo } from "@keelson/rest";
 import { headerTexts } from "@keelson/base";
 import type { HttpRequest } from "@keelson/ports";

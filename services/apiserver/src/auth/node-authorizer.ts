@@ -2,8 +2,16 @@
 // claims, volumes, ResourceClaims and tokens used by pods bound to its node, and to its own pods, Node, Lease, CSINode,
 // ResourceSlices, VolumeAttachments and local volumes.
 import { startsWithBytes, utf8 } from "@keelson/base";
-import { childAt, type KubeObject, localPath, objectsAt, type Pod, resourceClaimsOf, stringAt } from "@keelson/api";
-import { uses } from "@keelson/api/internal";
+import {
+  childAt,
+  type KubeObject,
+  localPath,
+  objectsAt,
+  type Pod,
+  resourceClaimsOf,
+  stringAt,
+  uses,
+} from "@keelson/api";
 import { type Attributes, bootstrapClusterRoles, type Decision, ruleAllows } from "@keelson/rest";
 import type { WatchCache } from "../cache/watch-cache.ts";
 

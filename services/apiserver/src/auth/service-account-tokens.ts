@@ -130,7 +130,7 @@ async function checkClaims(
 }
 
 /** The user info of a service account. */
-export function serviceAccountUser(
+function serviceAccountUser(
   namespace: string,
   name: string,
   uid: string,

@@ -1,5 +1,5 @@
 // --runtime-config: turns built-in group versions and resources off. The most specific entry decides.
-import { mistypedName } from "@keelson/base/internal";
+import { mistypedName } from "@keelson/base";
 import { createKindTable, formatApiVersion, type Kind, type KindTable } from "@keelson/api";
 import { ownKinds } from "./served-kinds.ts";
 

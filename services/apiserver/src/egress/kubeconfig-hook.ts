@@ -62,7 +62,7 @@ export class KubeconfigHook {
 }
 
 /** True for failures worth retrying: network errors, and overloaded or failing servers. */
-export function isRetryable(outcome: HookResponse | AppError): boolean {
+function isRetryable(outcome: HookResponse | AppError): boolean {
   return outcome instanceof AppError ? outcome.retryable : outcome.status === 429 || outcome.status >= 500;
 }
 

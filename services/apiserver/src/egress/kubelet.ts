@@ -2,15 +2,16 @@
 import {
   badRequest,
   childAt,
+  isSimulatedNode,
   type JsonObject,
   type KubeObject,
   notFound,
   numberAt,
   objectsAt,
+  realContainersHint,
   serviceUnavailable,
   stringAt,
 } from "@keelson/api";
-import { isSimulatedNode, realContainersHint } from "@keelson/api/internal";
 import type { Outcome } from "../outcome.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 

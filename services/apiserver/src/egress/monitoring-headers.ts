@@ -1,6 +1,6 @@
 // The credential of `--monitoring-password-file`, for requests to the metrics database and to this host's components.
 import type { HttpHeaders } from "@keelson/ports";
-import { monitoringAuthorization } from "@keelson/process/internal";
+import { monitoringAuthorization } from "@keelson/process";
 import type { ApiserverWorld } from "../world.ts";
 
 export type MonitoringAccess = { readonly passwordFile?: string | undefined };

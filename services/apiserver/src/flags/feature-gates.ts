@@ -1,6 +1,6 @@
 // --feature-gates. A few gates can be turned off. Turning off any other feature of this server is an error, since that is
 // how operators close what they do not trust. A gate that only upstream has gets a warning, unless it looks mistyped.
-import { mistypedName } from "@keelson/base/internal";
+import { mistypedName } from "@keelson/base";
 
 /** Features that this server always has. */
 const implementedGates: ReadonlySet<string> = new Set([

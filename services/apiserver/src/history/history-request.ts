@@ -23,7 +23,7 @@ import { listsRedactedPods } from "../auth/redacted-readers.ts";
 import { type PastParts, PastPermissions, readVerbs } from "../past/past-permissions.ts";
 import { attributesOf, type RequestContext } from "../request/request-context.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
-import { currentIndex } from "./current-index.ts";
+import { currentIndex } from "../past/current-index.ts";
 import type { LiveRevisions } from "./live-revisions.ts";
 import { taggedRevision } from "./tags.ts";
 

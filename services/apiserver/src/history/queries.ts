@@ -16,8 +16,8 @@ import {
   state,
   why,
   withContents,
+  withheldWarning,
 } from "@keelson/history";
-import { withheldWarning } from "@keelson/history/internal";
 import { badParameter, type HistoryRequest } from "./history-request.ts";
 
 export type Query = (request: HistoryRequest) => Promise<object>;

@@ -1,8 +1,7 @@
 // Streams changes as they happen: `keelson log -f`. Each round is an ordinary query, so a revoked permission takes effect
 // at once.
 import { AppError, utf8 } from "@keelson/base";
-import { log } from "@keelson/history";
-import { withheldWarning } from "@keelson/history/internal";
+import { log, withheldWarning } from "@keelson/history";
 import { authenticate, type AuthenticatorOptions } from "../auth/authenticate.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import { historyWatchMs, historyWatchPauseMs, historyWatchPollMs } from "../limits.ts";

@@ -2,7 +2,7 @@
 // previous one, so a slow client costs one page of memory and delays nobody else.
 import { AppError, utf8 } from "@keelson/base";
 import type { FeedSelection } from "@keelson/history/feed-events";
-import { ClusterScope, clusterView, type FeedLog, readFeed, resumePosition } from "@keelson/history/internal";
+import { ClusterScope, clusterView, type FeedLog, readFeed, resumePosition } from "@keelson/history";
 import { first, flag } from "@keelson/rest";
 import { historyWatchMs } from "../limits.ts";
 import type { RequestContext } from "../request/request-context.ts";

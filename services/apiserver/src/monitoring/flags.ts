@@ -19,7 +19,7 @@ export const monitoringFlags = {
   },
 } as const satisfies FlagSpec;
 
-export const componentNames = ["kube-scheduler", "kube-controller-manager", "kube-dns", "kube-proxy"] as const;
+const componentNames = ["kube-scheduler", "kube-controller-manager", "kube-dns", "kube-proxy"] as const;
 
 export type ComponentName = (typeof componentNames)[number];
 

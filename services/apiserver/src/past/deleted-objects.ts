@@ -2,9 +2,8 @@
 // version, and this finds in the history when that was last current.
 import { decodeStored, parseTime, textAt } from "@keelson/api";
 import { AppError, text } from "@keelson/base";
-import { type IndexView, keyOfRef, type ObjectRef } from "@keelson/history";
-import type { RevisionSet } from "@keelson/history/internal";
-import { currentIndex } from "../history/current-index.ts";
+import { type IndexView, keyOfRef, type ObjectRef, type RevisionSet } from "@keelson/history";
+import { currentIndex } from "./current-index.ts";
 import { deletionsReadAtOnce } from "../limits.ts";
 import type { PastParts } from "./past-permissions.ts";
 

@@ -11,12 +11,19 @@ import {
   storagePrefix,
 } from "@keelson/api";
 import { AppError, equalBytes, startsWithBytes, utf8 } from "@keelson/base";
-import { isSecret, type ObjectRef, refOfKind } from "@keelson/history";
-import { oldSecretsPermission, type PastPermission, PastRule, withheldText } from "@keelson/history/internal";
+import {
+  isSecret,
+  type ObjectRef,
+  oldSecretsPermission,
+  type PastPermission,
+  PastRule,
+  refOfKind,
+  withheldText,
+} from "@keelson/history";
 import type { RequestInfo } from "@keelson/rest";
 import { isOfEarlierNamespace } from "../auth/namespace-scope.ts";
 import { collectionOf } from "../cache/collection-of.ts";
-import { currentIndex } from "../history/current-index.ts";
+import { currentIndex } from "./current-index.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { type PastParts, PastPermissions, type Reading } from "./past-permissions.ts";
 

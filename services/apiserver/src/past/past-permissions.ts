@@ -6,8 +6,15 @@
 //   the Node authorizer                 what follows from the node's name, since the creation of its Node
 //   webhooks, and the rest of Node      since this server has observed it
 import { AppError } from "@keelson/base";
-import { builtinRef, type History, keyOfRef, type ObjectRef, type RecordingStatus } from "@keelson/history";
-import { type PastPermission, RevisionSet } from "@keelson/history/internal";
+import {
+  builtinRef,
+  type History,
+  keyOfRef,
+  type ObjectRef,
+  type PastPermission,
+  type RecordingStatus,
+  RevisionSet,
+} from "@keelson/history";
 import { type Attributes, resourceAttributes, type UserInfo } from "@keelson/rest";
 import type { AuthorizationMode } from "../auth/authorization-config.ts";
 import type { Authorizer } from "../auth/authorizer.ts";
@@ -15,10 +22,10 @@ import { createNodeAuthorizer, nodeNameOf } from "../auth/node-authorizer.ts";
 import { serviceAccountOf } from "../auth/service-account-users.ts";
 import { parseStored } from "../cache/cached-object.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
-import { currentIndex } from "../history/current-index.ts";
+import { currentIndex } from "./current-index.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { ApiserverWorld } from "../world.ts";
-import type { ObservedGrants } from "./observed-grants.ts";
+import type { ObservedGrants } from "../auth/observed-grants.ts";
 import type { RbacHistory } from "./rbac-history.ts";
 import { RbacPeriods } from "./rbac-periods.ts";
 import { presentRbacVersions } from "./rbac-versions.ts";

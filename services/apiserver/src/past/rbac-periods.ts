@@ -1,7 +1,7 @@
 // RBAC's decision for all revisions at once. RBAC only ever adds permissions, so a request was allowed exactly while
 // some binding named the user, and the role that it referred to had a rule for the request.
 import { selectorMatches } from "@keelson/api";
-import { RevisionSet } from "@keelson/history/internal";
+import { RevisionSet } from "@keelson/history";
 import { type Attributes, bindsUser, type PolicyRule, type RoleRef, ruleAllows, type UserInfo } from "@keelson/rest";
 import type { RbacVersion, RbacVersions } from "./rbac-versions.ts";
 

@@ -2,7 +2,7 @@
 // rbac-history.ts the earlier ones too.
 import { type KubeObject, type Labels, type Selector, stringAt } from "@keelson/api";
 import { prefixRange } from "@keelson/feeds";
-import type { Period } from "@keelson/history/internal";
+import type { Period } from "@keelson/history";
 import type { Binding, PolicyRule } from "@keelson/rest";
 import { aggregationSelectorsOf, bindingOf, type rbacResources, rulesIn } from "../auth/authorizer.ts";
 import type { CachedObject } from "../cache/cached-object.ts";

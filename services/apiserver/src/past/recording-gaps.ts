@@ -1,7 +1,13 @@
 // What the recorder found after a gap is stored in no particular order. A binding can then seem to be older than a change
 // that in truth came before it. So within a gap, a permission counts only if it held from its beginning to its end.
-import { type Gap, type IndexView, type RecordingStatus, resourceName, type ResourceRef } from "@keelson/history";
-import type { RevisionSet } from "@keelson/history/internal";
+import {
+  type Gap,
+  type IndexView,
+  type RecordingStatus,
+  resourceName,
+  type ResourceRef,
+  type RevisionSet,
+} from "@keelson/history";
 import { recordingGapSettleMs } from "../limits.ts";
 import { rbacGroup } from "./rbac-versions.ts";
 

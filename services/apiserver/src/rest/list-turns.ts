@@ -2,7 +2,7 @@
 // fixed amount for each turn of the event loop, a busy server would hardly advance the list.
 import { concatBytes } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
-import { Turns } from "@keelson/process/internal";
+import { Turns } from "@keelson/process";
 import { listChunkBytes, listSliceMax } from "../limits.ts";
 
 export function listTurns(clock: Clock): Turns {

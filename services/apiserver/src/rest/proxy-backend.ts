@@ -1,6 +1,5 @@
 // The backend of a `/proxy` request, from the address that its kind resolved. Messages follow upstream.
-import { badRequest, internalError } from "@keelson/api";
-import { isSimulatedNode, realContainersHint } from "@keelson/api/internal";
+import { badRequest, internalError, isSimulatedNode, realContainersHint } from "@keelson/api";
 import type { ClientTls } from "@keelson/ports";
 import { mayProxyTo, type ProxyName } from "@keelson/rest";
 import type { ServiceEndpoint } from "../egress/service-endpoints.ts";

@@ -6,7 +6,7 @@ import type { Logger, Scope } from "@keelson/ports";
 import type { EtcdClient, StoreWrite } from "@keelson/feeds";
 
 /** Upstream's name. Its value is the revision that was compacted last. */
-export const compactionKey = "compact_rev_key";
+const compactionKey = "compact_rev_key";
 
 export type CompactionOptions = {
   readonly store: Pick<EtcdClient, "create" | "update" | "compact">;

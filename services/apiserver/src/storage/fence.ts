@@ -8,7 +8,7 @@ import { parseStored } from "../cache/cached-object.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import type { ObjectStore } from "./object-store.ts";
 
-export const fenceHeader = "keelson-fence";
+const fenceHeader = "keelson-fence";
 
 const form = /^([a-z0-9-]{1,63})\/([a-z0-9.-]{1,253})\/([0-9]{1,15})\/([\x21-\x7e]{1,256})$/;
 /** Matches no key, because the store's first write is revision 2. */

@@ -45,7 +45,7 @@ export async function usageFromDatabase(
   return table;
 }
 
-export function promQueries(query: UsageQuery): { readonly cpuCores: string; readonly memoryBytes: string } {
+function promQueries(query: UsageQuery): { readonly cpuCores: string; readonly memoryBytes: string } {
   const { namespace, names, workload } = query;
   const label = query.resource === "nodes" ? "node" : "pod";
   const scope = label === "node" ? 'id="/"' : `namespace="${namespace}",container!=""`;

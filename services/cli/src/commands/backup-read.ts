@@ -106,14 +106,16 @@ ${flagsHelp(extractFlags)}`,
       const { name, snapshotFile } = backup;
       for (const warning of backup.warnings) context.err(`warning: ${warning}\n`);
       const keyring = backup.manifest?.pki[keyringFileName];
-      if (keyringFile !== undefined && keyring === undefined) throw usage([`--keyring-to: ${name} has no generated keys`]);
+      if (keyringFile !== undefined && keyring === undefined)
+        throw usage([`--keyring-to: ${name} has no generated keys`]);
       try {
         if (backup.point !== undefined)
           await withScratchMember(backup, request, (state) =>
             writeFile(snapshotFile, snapshotOfState(state), { flush: true }),
           );
         const { revision, totalKey, totalSize } = await checkBackup(snapshotFile);
-        if (keyringFile !== undefined) await writeFile(keyringFile, keyring ?? "", { mode: 0o600, flag: "wx", flush: true });
+        if (keyringFile !== undefined)
+          await writeFile(keyringFile, keyring ?? "", { mode: 0o600, flag: "wx", flush: true });
         renameDurably(snapshotFile, file);
         context.out(`extracted ${name} to ${file}: revision ${revision}, ${totalKey} keys, ${totalSize} bytes\n`);
         if (keyring !== undefined && keyringFile === undefined)

@@ -16,11 +16,18 @@ import {
 } from "@keelson/backup";
 import { AppError, formatDuration, messageOf } from "@keelson/base";
 import { backupEveryMsMin, type RunRecord, type BackupSchedule, withScheduleStore } from "@keelson/machine";
-import { makeRoom, sharedDisk } from "@keelson/machine/backup/internal";
+import { makeRoom, sharedDisk } from "@keelson/machine/backup";
 import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
 import type { Command, CommandContext } from "../command.ts";
 import { keepNote, ownPassphrase } from "../own-passphrase.ts";
-import { controlPlaneOf, type Machine, noPassphraseYet, plainFlag, plainNote, withBackupSource } from "./backup-source.ts";
+import {
+  controlPlaneOf,
+  type Machine,
+  noPassphraseYet,
+  plainFlag,
+  plainNote,
+  withBackupSource,
+} from "./backup-source.ts";
 import { dataDirFlag } from "./running.ts";
 import { usage } from "./snapshot.ts";
 
@@ -57,7 +64,8 @@ ${flagsHelp(flags)}`,
     const { values } = parsed;
     if (parsed.positional.length > 0) throw usage(["specify the location with --to"]);
     const given = [...parsed.given].filter((name) => name !== "data-dir");
-    if ((values.off || values.default || values["run-now"]) && given.length > 1) throw usage(["--off, --default and --run-now take no other flags"]);
+    if ((values.off || values.default || values["run-now"]) && given.length > 1)
+      throw usage(["--off, --default and --run-now take no other flags"]);
     const machine = controlPlaneOf(values["data-dir"]);
     if (machine === undefined)
       throw usage([
@@ -77,11 +85,7 @@ ${flagsHelp(flags)}`,
   },
 };
 
-async function set(
-  machine: Machine,
-  values: FlagValues<typeof flags>,
-  context: CommandContext,
-): Promise<void> {
+async function set(machine: Machine, values: FlagValues<typeof flags>, context: CommandContext): Promise<void> {
   const { files, settings } = machine;
   if (values.to === undefined) throw usage(["specify the location with --to; a schedule is always set as a whole"]);
   if (values.every < backupEveryMsMin) throw usage(["--every must be at least 1m, such as 6h"]);
@@ -123,8 +127,7 @@ function show({ files, settings }: Machine): Promise<string> {
 async function runNow({ files, settings }: Machine): Promise<string> {
   // The read is linearizable, so the snapshot from the same member has everything that was committed before it.
   const schedule = await withScheduleStore(files, settings.address, (store) => store.read());
-  if (schedule === undefined)
-    throw usage([noSchedule]);
+  if (schedule === undefined) throw usage([noSchedule]);
   const { location, keep, passphrase, isDefault = false } = schedule;
   ensureDirectory(location);
   return withBackupSource(files.layout.dataDir, async (source) => {

@@ -21,7 +21,11 @@ const callLimitMs = 30_000;
 export type Machine = { readonly files: MachineFiles; readonly settings: MachineSettings };
 
 export const plainFlag = {
-  plain: { kind: "bool", default: false, help: "save an etcd snapshot, which is not encrypted and has none of the cluster's keys" },
+  plain: {
+    kind: "bool",
+    default: false,
+    help: "save an etcd snapshot, which is not encrypted and has none of the cluster's keys",
+  },
 } as const satisfies FlagSpec;
 
 export type BackupSource = {
@@ -99,7 +103,14 @@ export async function manifestOf({ files, settings }: Machine, channel: RpcChann
 export function localManifest(dataDir: string): BackupManifest {
   const keyring = layoutOf(dataDir).pki(keyringFileName);
   const pki = existsSync(keyring) ? { [keyringFileName]: readFileSync(keyring, "utf8") } : {};
-  return { createdAt: new Date().toISOString(), version: productVersion, isLocal: true, cluster: {}, controlPlanes: [], pki };
+  return {
+    createdAt: new Date().toISOString(),
+    version: productVersion,
+    isLocal: true,
+    cluster: {},
+    controlPlanes: [],
+    pki,
+  };
 }
 
 export function noPassphraseYet(): AppError {
@@ -114,7 +125,9 @@ export function plainNote({ dataDir, machine }: Pick<BackupSource, "dataDir" | "
   if (machine?.settings.role === "store")
     return "note: this machine has none of the cluster's keys, so neither has the snapshot; restore it on a machine that has them\n";
   const keyring = (machine?.files ?? layoutOf(dataDir)).pki(keyringFileName);
-  const secrets = existsSync(keyring) ? `its Secrets can be read only with ${keyring}` : "anyone who has it can read its Secrets";
+  const secrets = existsSync(keyring)
+    ? `its Secrets can be read only with ${keyring}`
+    : "anyone who has it can read its Secrets";
   return `note: a plain snapshot is not encrypted, and does not carry the cluster's keys; ${secrets}\n`;
 }
 

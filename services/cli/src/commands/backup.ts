@@ -20,7 +20,14 @@ import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import type { Command, CommandContext } from "../command.ts";
 import { type OutputKind, requireReplaceable } from "../output-file.ts";
 import { keepNote, ownPassphrase } from "../own-passphrase.ts";
-import { type BackupSource, controlPlaneOf, noPassphraseYet, plainFlag, plainNote, withBackupSource } from "./backup-source.ts";
+import {
+  type BackupSource,
+  controlPlaneOf,
+  noPassphraseYet,
+  plainFlag,
+  plainNote,
+  withBackupSource,
+} from "./backup-source.ts";
 import { dataDirFlag } from "./running.ts";
 import { checkBackup, usage } from "./snapshot.ts";
 
@@ -70,7 +77,9 @@ ${flagsHelp(flags)}`,
       return 0;
     }
     if (target !== undefined && /^[^./\\]+$/.test(target) && !isDirectory(target))
-      throw usage([`there is no subcommand ${target}, only ${subcommands}; for a file of that name, write ./${target}`]);
+      throw usage([
+        `there is no subcommand ${target}, only ${subcommands}; for a file of that name, write ./${target}`,
+      ]);
     if (target === undefined || more.length > 0)
       throw usage(["specify one backup file, directory or s3://BUCKET/PREFIX"]);
     if (values.plain && values["passphrase-file"] !== undefined) throw usage(["--plain takes no passphrase"]);
@@ -79,7 +88,9 @@ ${flagsHelp(flags)}`,
     if (isFile) requireReplaceable(location.path, backupKind);
     const given = values.plain ? undefined : readPassphrase(values["passphrase-file"], context.env);
     const request = { location, isFile, isPlain: values.plain, given };
-    await withBackupSource(dataDir, (source) => backUp(source, request, context), { isSnapshotOnly: isFile && given === undefined });
+    await withBackupSource(dataDir, (source) => backUp(source, request, context), {
+      isSnapshotOnly: isFile && given === undefined,
+    });
     return 0;
   },
 };

@@ -1,7 +1,7 @@
 // `keelson chaos drill`: kills the leaders of a running cluster. The work is done in drill/.
 import { resolve } from "node:path";
 import { AppError } from "@keelson/base";
-import { electedKinds, holdMsMax } from "@keelson/machine/internal";
+import { electedKinds, holdMsMax } from "@keelson/machine";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import type { Command } from "../command.ts";
 import { UrlCaller } from "../drill/url-caller.ts";

@@ -22,7 +22,7 @@ export const crictlCommand: Command = {
 /** A local cluster's node has its runtime at containerd's usual path. */
 const nodeSocket = "/run/containerd/containerd.sock";
 
-export function crictlCommandLine(
+function crictlCommandLine(
   { nodes, processes }: Pick<ClusterReport, "nodes" | "processes">,
   args: readonly string[],
 ): readonly string[] {

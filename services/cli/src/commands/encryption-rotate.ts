@@ -10,9 +10,8 @@ import {
   requestRotation,
   unfinishedEncryption,
 } from "@keelson/components/encryption";
-import { userEncryptionConfigOf, withLocalEncryption } from "@keelson/local/internal";
-import { loadSettings } from "@keelson/machine";
-import { withMachineEncryption } from "@keelson/machine/internal";
+import { userEncryptionConfigOf, withLocalEncryption } from "@keelson/local";
+import { loadSettings, withMachineEncryption } from "@keelson/machine";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import { Deadline } from "@keelson/supervisor";
 import type { Command } from "../command.ts";

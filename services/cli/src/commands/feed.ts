@@ -1,6 +1,6 @@
 // `keelson feed`: prints the change feed, or the stream into which a relay has copied it.
 import { once } from "node:events";
-import { followLines, parseEventHead } from "@keelson/history/internal";
+import { followLines, parseEventHead } from "@keelson/history";
 import { type FlagSpec, flagsHelp } from "@keelson/process";
 import type { Command } from "../command.ts";
 import { type Parsed, parseOnlyFlags, rejectFlags, sourceFlags, streamFlags, textFlag } from "../feed/flags.ts";

@@ -3,7 +3,7 @@
 import { AppError } from "@keelson/base";
 import { RpcError, rpcStatus } from "@keelson/ports";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
-import { isReplica } from "@keelson/replication/internal";
+import { isReplica } from "@keelson/replication";
 import { replacesMetadata } from "@keelson/service-store/member";
 import { etcdserverpb } from "@keelson/wire";
 import type { Command, CommandContext } from "../command.ts";

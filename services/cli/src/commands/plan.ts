@@ -63,7 +63,7 @@ function commandFor(readChange: ReadChange): Command {
       const send: Send = (request) => connection.api.request(request);
       const clock = createNodeClock();
       const accepted = await (await import("../plan/accepted.ts")).acceptedBy(values);
-      const patient = (await import("@keelson/plan/internal")).withRetries(send, clock);
+      const patient = (await import("@keelson/plan")).withRetries(send, clock);
       const { chartsFrom } = await import("../plan/helm/charts.ts");
       const charts = await chartsFrom(values["chart-source"], { send: patient, env: context.env });
       const { change, caveats } = await readChange(run, patient);

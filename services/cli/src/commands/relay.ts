@@ -1,9 +1,9 @@
 // `keelson relay`: copies the change feed into a JetStream stream of the user's NATS.
-import { memorySettings, tuneProgram } from "@keelson/adapters/memory/internal";
+import { memorySettings, tuneProgram } from "@keelson/adapters/memory";
 import { readTextFile, serveHealth } from "@keelson/adapters/node";
 import { isJsonObject, parseJson } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { Relay } from "@keelson/history/internal";
+import { Relay } from "@keelson/history";
 import type { Telemetry } from "@keelson/ports";
 import { type FlagSpec, flagsHelp } from "@keelson/process";
 import type { Command } from "../command.ts";

@@ -10,8 +10,7 @@ import {
   mergeKeyrings,
   readKeyring,
 } from "@keelson/components/encryption";
-import { clearCluster, restoreCluster } from "@keelson/local";
-import { userEncryptionConfigOf } from "@keelson/local/internal";
+import { clearCluster, restoreCluster, userEncryptionConfigOf } from "@keelson/local";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import { layoutOf } from "@keelson/supervisor";
 import type { Command } from "../command.ts";

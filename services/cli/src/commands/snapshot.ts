@@ -15,10 +15,9 @@ import {
   restoredTagKeys,
 } from "@keelson/backup";
 import { AppError } from "@keelson/base";
-import { recoveryRevisionBump } from "@keelson/service-store/internal";
 import { firstIdentity, readBackupStatus, restoreBackup } from "@keelson/service-store/member";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
-import { parseInitialCluster } from "@keelson/service-store";
+import { parseInitialCluster, recoveryRevisionBump } from "@keelson/service-store";
 import type { Command, CommandContext } from "../command.ts";
 import { claimNewDirectories } from "../new-member-directories.ts";
 import { backupStatusText, type StatusForm, statusForms } from "../snapshot-status.ts";
@@ -288,7 +287,7 @@ async function requireSnapshot(file: string): Promise<void> {
   throw new AppError("backup.encrypted", `${file} is an encrypted backup, not an etcd snapshot; ${remedy}`);
 }
 
-export function onlyFile(positional: readonly string[]): string {
+function onlyFile(positional: readonly string[]): string {
   const [file] = positional;
   if (file === undefined || positional.length > 1) throw usage(["specify one backup file"]);
   return resolve(file);

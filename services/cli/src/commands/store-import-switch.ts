@@ -4,7 +4,7 @@ import { createGrpcClient } from "@keelson/adapters/grpc";
 import { AppError, formatDuration } from "@keelson/base";
 import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
 import { parseStoreUrl } from "@keelson/replication";
-import { importClient, type ImportService, type ImportStatus, quietMsDefault } from "@keelson/service-store/internal";
+import { importClient, type ImportService, type ImportStatus, quietMsDefault } from "@keelson/service-store";
 import type { Command } from "../command.ts";
 import { readTls, storeTlsFlags } from "../store-access.ts";
 

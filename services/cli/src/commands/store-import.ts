@@ -13,8 +13,7 @@ import {
 } from "@keelson/adapters/store";
 import { createNodeTelemetry } from "@keelson/adapters/telemetry";
 import { type FlagSpec, flagsHelp, type FlagValues, LiveTls, parseFlags, usualTls } from "@keelson/process";
-import { parseInitialCluster } from "@keelson/service-store";
-import { type ImportOptions, parseUrls, runImport } from "@keelson/service-store/internal";
+import { type ImportOptions, parseInitialCluster, parseUrls, runImport } from "@keelson/service-store";
 import { firstIdentity, identityFile } from "@keelson/service-store/member";
 import type { Command } from "../command.ts";
 import { checkV2Keys } from "../etcd-v2-keys.ts";

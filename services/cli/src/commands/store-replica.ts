@@ -2,7 +2,7 @@
 import { AppError } from "@keelson/base";
 import { RpcError, rpcStatus } from "@keelson/ports";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
-import { isReplica } from "@keelson/replication/internal";
+import { isReplica } from "@keelson/replication";
 import { type etcdserverpb, storepb } from "@keelson/wire";
 import type { Command } from "../command.ts";
 import { printable } from "../history/output.ts";

@@ -3,7 +3,7 @@ import { basename } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
 import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
 import { connectCluster, startCluster, type TestCluster } from "@keelson/test-cluster";
-import { historyFileOf, launchHost, startTag } from "@keelson/test-cluster/internal";
+import { historyFileOf, launchHost, startTag } from "@keelson/test-cluster/launch";
 import { withLongFlags } from "../arguments.ts";
 import type { Command } from "../command.ts";
 import { optionFlags, ownerFlags, parseClusterFlags, testClusterServeCommand } from "./test-cluster-serve.ts";

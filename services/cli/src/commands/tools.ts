@@ -1,7 +1,7 @@
 // `keelson kubectl …` and `keelson etcdctl …`: the real tools from PATH with this cluster's credentials filled in.
 import { spawn, spawnSync } from "node:child_process";
 import { resolve } from "node:path";
-import { commandLineOf } from "@keelson/adapters/internal";
+import { commandLineOf } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
 import { askControl, type ClusterReport, layoutOf, usualDataDir } from "@keelson/supervisor";
 import type { Command } from "../command.ts";

@@ -19,7 +19,7 @@ import {
   sourceEnding,
   startingPids,
 } from "@keelson/supervisor";
-import { prepareDataDirectory } from "@keelson/local/internal";
+import { prepareDataDirectory } from "@keelson/local";
 import {
   parseStoreUp,
   parseUp,

@@ -2,14 +2,14 @@
 // that `keelson kill leader` and `keelson chaos drill` ask about its processes.
 import { lockDirectory } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
-import { machineAt } from "@keelson/machine";
 import {
   type ClusterProcess,
   type ControlPlaneProcesses,
   controlPlaneProcesses,
   type ElectedKind,
+  machineAt,
   type ProcessSurvey,
-} from "@keelson/machine/internal";
+} from "@keelson/machine";
 import { askControl, type ClusterReport, type Layout, layoutOf } from "@keelson/supervisor";
 
 export async function openControlPlane(dataDir: string): Promise<ControlPlaneProcesses> {

@@ -1,5 +1,5 @@
 // The report of a drill as a self-contained HTML page, in the form of a scenario's.
-import { badge, chart, type ChartMark, markup, page, table } from "@keelson/operator-chaos/internal";
+import { badge, chart, type ChartMark, markup, page, table } from "@keelson/operator-chaos";
 import type { DrillCourse, DrillReport } from "./drill.ts";
 
 /** `lines` is the report as the terminal shows it, whose first line is the verdict. */

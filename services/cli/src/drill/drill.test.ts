@@ -1,7 +1,7 @@
 // Proves the course of a drill on a control plane in memory: what it refuses, where it stops, and that it always cleans up.
 import { AppError, assert, must } from "@keelson/base";
-import { type ClusterProcess, electedKinds } from "@keelson/machine/internal";
-import type { LedgerFinding } from "@keelson/operator-chaos/internal";
+import { type ClusterProcess, electedKinds } from "@keelson/machine";
+import type { LedgerFinding } from "@keelson/operator-chaos";
 import { expect, test } from "vitest";
 import { Drill, type DrillOptions } from "./drill.ts";
 import { drillPage } from "./drill-page.ts";

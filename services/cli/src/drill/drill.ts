@@ -2,13 +2,8 @@
 // Nothing is killed unless the whole control plane is healthy, nothing is killed after a failure or an interrupt, and every way
 // out cleans up. The supervisors restart what is killed, so even a drill that dies leaves no process down.
 import { must } from "@keelson/base";
-import {
-  type ClusterProcess,
-  type ControlPlaneProcesses,
-  type ElectedKind,
-  type ProcessSurvey,
-} from "@keelson/machine/internal";
-import type { ChartCall, LedgerVerdict } from "@keelson/operator-chaos/internal";
+import type { ClusterProcess, ControlPlaneProcesses, ElectedKind, ProcessSurvey } from "@keelson/machine";
+import type { ChartCall, LedgerVerdict } from "@keelson/operator-chaos";
 import { isSameProcess, leaderAmong, processLabel } from "./control-plane.ts";
 import { findingsShownMax, probeEveryMs, surveyEveryMs } from "./limits.ts";
 import { obstaclesIn } from "./readiness.ts";

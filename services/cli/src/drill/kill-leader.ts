@@ -1,7 +1,7 @@
 // `keelson kill leader`: kills the process that leads, wherever it runs, and names its successor.
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "@keelson/base";
-import { type ClusterProcess, electedKinds } from "@keelson/machine/internal";
+import { type ClusterProcess, electedKinds } from "@keelson/machine";
 import { Deadline } from "@keelson/supervisor";
 import type { CommandContext } from "../command.ts";
 import { isSameProcess, leaderAmong, openControlPlane, processLabel } from "./control-plane.ts";

@@ -1,5 +1,5 @@
 // Decides from a survey whether a cluster can afford to lose a leader. A drill asks before each kill and after it.
-import { type ElectedKind, electedKinds, type ProcessSurvey } from "@keelson/machine/internal";
+import { type ElectedKind, electedKinds, type ProcessSurvey } from "@keelson/machine";
 import { leaderAmong, processLabel } from "./control-plane.ts";
 import { storeMembersMin } from "./limits.ts";
 

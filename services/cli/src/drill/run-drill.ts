@@ -6,7 +6,7 @@ import { makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
 import { createNodeClock, productVersion } from "@keelson/adapters/node";
 import { AppError, messageOf } from "@keelson/base";
 import { ApiTransport } from "@keelson/control";
-import type { ElectedKind } from "@keelson/machine/internal";
+import type { ElectedKind } from "@keelson/machine";
 import type { CommandContext } from "../command.ts";
 import { requireConfirmation } from "../history/confirm.ts";
 import { loadKubeconfig } from "../history/kubeconfig.ts";

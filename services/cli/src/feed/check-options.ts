@@ -1,5 +1,5 @@
 // Checks the options of `keelson/feed`, which may come from JavaScript or from an unset variable. None may widen a feed.
-import { checkOptions } from "@keelson/base/internal";
+import { checkOptions } from "@keelson/base";
 import { streamNamePattern } from "./flags.ts";
 import type { ClusterOptions, FollowNatsOptions, FollowOptions, ReadOptions } from "./options.ts";
 

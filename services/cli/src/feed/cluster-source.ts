@@ -4,7 +4,7 @@ import { createNodeClock, productVersion } from "@keelson/adapters/node";
 import { toHeaderValue } from "@keelson/base";
 import { ApiTransport, type ClientConfig } from "@keelson/control";
 import type { FeedSelection } from "@keelson/history/feed-events";
-import { apiSource, type FeedSource } from "@keelson/history/internal";
+import { apiSource, type FeedSource } from "@keelson/history";
 
 /** A server that is indexing its history answers within this time. */
 const timeoutMs = 30_000;

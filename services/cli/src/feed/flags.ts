@@ -1,8 +1,7 @@
 // The flags that `keelson feed` and `keelson relay` share: which feed to read, and which stream holds it.
 import { AppError } from "@keelson/base";
 import type { FeedSelection } from "@keelson/history/feed-events";
-import { type FlagSources, type FlagSpec, type FlagValues, parseFlags } from "@keelson/process";
-import { natsAccessFlags } from "@keelson/process/internal";
+import { type FlagSources, type FlagSpec, type FlagValues, natsAccessFlags, parseFlags } from "@keelson/process";
 import { rejectEmptyFlags } from "../arguments.ts";
 
 export const textFlag = (help: string) => ({ kind: "string", default: undefined, help }) as const;

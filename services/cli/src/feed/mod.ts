@@ -2,7 +2,7 @@
 import { createNodeClock, readTextFile } from "@keelson/adapters/node";
 import { parseExactJson } from "@keelson/api";
 import type { FeedEvent, FeedObject } from "@keelson/history/feed-events";
-import { type FeedSource, followLines, streamSource } from "@keelson/history/internal";
+import { type FeedSource, followLines, streamSource } from "@keelson/history";
 import type { Logger } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { checkFollowNatsOptions, checkFollowOptions } from "./check-options.ts";

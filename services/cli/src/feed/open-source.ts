@@ -2,7 +2,7 @@
 // each source loads only its own modules.
 import { AppError } from "@keelson/base";
 import { createEtcdClient } from "@keelson/feeds";
-import { type FeedSource, storeSource } from "@keelson/history/internal";
+import { type FeedSource, storeSource } from "@keelson/history";
 import { clusterLine, recordedClusterName } from "../history/cluster-name.ts";
 import { clusterLoader, clusterNameOf } from "../history/kubeconfig.ts";
 import { clusterSource } from "./cluster-source.ts";

@@ -3,8 +3,7 @@ import { openMessageStream } from "@keelson/adapters/nats";
 import { readTextFile } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
 import type { MessageStream } from "@keelson/ports";
-import type { FlagValues } from "@keelson/process";
-import { natsAccessOf } from "@keelson/process/internal";
+import { type FlagValues, natsAccessOf } from "@keelson/process";
 import { type streamFlags, streamNamePattern } from "./flags.ts";
 import type { FeedWorld } from "./world.ts";
 

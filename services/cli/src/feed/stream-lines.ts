@@ -1,6 +1,6 @@
 // Reads a relay's stream for display. It fetches messages by sequence, so it leaves no consumer on the server.
 import { AppError, text } from "@keelson/base";
-import { isSuccessor, parseMessage, type StoredMessage } from "@keelson/history/internal";
+import { isSuccessor, parseMessage, type StoredMessage } from "@keelson/history";
 import type { MessageStream, Scope } from "@keelson/ports";
 
 const pollMs = 250;

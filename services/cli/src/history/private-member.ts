@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createGrpcClient } from "@keelson/adapters/grpc";
-import { gcTuningVariable, type MemorySettings, memorySettings } from "@keelson/adapters/memory/internal";
+import { gcTuningVariable, type MemorySettings, memorySettings } from "@keelson/adapters/memory";
 import { createNodeClock } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
 import { type Flags, ownProcess, render } from "@keelson/components";

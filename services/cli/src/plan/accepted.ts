@@ -1,6 +1,6 @@
 // Reads the consequences that the user accepts. A workflow can accept all of one reason, and a pull request only single ones.
 import { documentText } from "@keelson/base";
-import { problemWithAcceptance } from "@keelson/plan/internal";
+import { problemWithAcceptance } from "@keelson/plan";
 import type { PlanRun } from "./flags.ts";
 import { invalid, readInput } from "./manifest-files.ts";
 

@@ -43,7 +43,7 @@ export const reportFlags = {
 } as const satisfies FlagSpec;
 
 /** These flags describe the change. */
-export const changeFlags = {
+const changeFlags = {
   filename: { kind: "list", default: [], help: "files or folders of manifests (-f); - is standard input" },
   recursive: { kind: "bool", default: false, help: "also read the subfolders (-R)" },
   kustomize: { kind: "string", default: undefined, help: "a Kustomize folder (-k), which kubectl builds" },

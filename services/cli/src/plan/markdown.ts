@@ -1,6 +1,6 @@
 // Writes a report as a comment for a pull request: the verdict, its cause, the deletions, the harm, and folded details. It fits into a
 // comment on GitHub, and nothing that came from a manifest or the cluster can become a link, an image, a mention or a command.
-import { consequenceName } from "@keelson/plan/internal";
+import { consequenceName } from "@keelson/plan";
 import {
   type ChangedField,
   type Gate,

@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, isAbsolute, join } from "node:path";
-import { commandLineOf } from "@keelson/adapters/internal";
+import { commandLineOf } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
 import type { CommandContext } from "../command.ts";
 import { errorCharsMax, inputBytesMax, programMsMax } from "./limits.ts";

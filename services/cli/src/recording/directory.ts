@@ -3,7 +3,7 @@ import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { gitIgnoreFile, makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
-import { memorySettings } from "@keelson/adapters/memory/internal";
+import { memorySettings } from "@keelson/adapters/memory";
 import { lockDirectory } from "@keelson/adapters/node";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { type JsonObject, textAt } from "@keelson/api";

@@ -1,6 +1,6 @@
 // Runs the recorder with its store and its server, until a signal or a failure.
 import { createNodeHttpClient } from "@keelson/adapters/http";
-import { memorySettings, tuneProgram } from "@keelson/adapters/memory/internal";
+import { memorySettings, tuneProgram } from "@keelson/adapters/memory";
 import { createNodeClock, productVersion, sha256Hex } from "@keelson/adapters/node";
 import { AppError, createPrng } from "@keelson/base";
 import type { Flags } from "@keelson/components";

@@ -47,7 +47,7 @@ const failureTitles: Readonly<Record<number, readonly [IconName, string]>> = {
   410: ["clock", "The history does not go back that far"],
 };
 
-export function Failed({ failure }: { readonly failure: Failure }): ReactNode {
+function Failed({ failure }: { readonly failure: Failure }): ReactNode {
   const [icon, title] = failureTitles[failure.status] ?? ["failed", "This could not be loaded"];
   return (
     <Empty icon={icon} title={title}>

@@ -36,7 +36,7 @@ export async function completeSignIn(): Promise<void> {
   storeTokens(await post("code", { code: answer.get("code"), verifier: pending.verifier }));
 }
 
-export async function redeemKey(key: string): Promise<void> {
+async function redeemKey(key: string): Promise<void> {
   storeTokens(await post("key", { key }));
 }
 

@@ -45,7 +45,7 @@ export function useTravel(): (revision: number | undefined) => void {
 }
 
 /** The address of another page at the same revision and in the same namespace. */
-export function useAddress(): (path: string) => string {
+function useAddress(): (path: string) => string {
   const [parameters] = useSearchParams();
   const kept = new URLSearchParams(
     [...parameters].filter(([name]) => name === "at" || name === "namespace"),

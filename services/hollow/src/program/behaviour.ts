@@ -1,11 +1,11 @@
 // Determines what a hollow container does: from a pod annotation, an image of the test registry, or its command.
 // Anything else is treated as a server that runs until it is stopped.
-import { type Behaviour, behaviourAnnotation, parseBehaviour } from "@keelson/api/internal";
+import { type Behaviour, behaviourAnnotation, parseBehaviour } from "@keelson/api";
 import { type Program, type ProgramWorld, unknownProgram } from "./program.ts";
 import { readsCommands, runCommandLine } from "./shell.ts";
 
 /** Images of this registry are behaviours: `keelson.test/exit:1?after=2s`. */
-export const behaviourRegistry = "keelson.test/";
+const behaviourRegistry = "keelson.test/";
 
 /** What the runtime knows of a container when it starts. */
 export type ContainerStart = {

@@ -1,6 +1,5 @@
 // The files of a simulated container: only those that were written to it, in memory.
-import { emptyBytes } from "@keelson/base";
-import { joinPaths } from "@keelson/base/internal";
+import { emptyBytes, joinPaths } from "@keelson/base";
 import { fileBytesPerContainerMax, filesPerContainerMax } from "../limits.ts";
 import type { ProgramWorld } from "./program.ts";
 

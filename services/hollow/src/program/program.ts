@@ -1,5 +1,5 @@
 // What a simulated program is: a generator that yields its effects, and the part of its container that it can see.
-import { realContainersHint } from "@keelson/api/internal";
+import { realContainersHint } from "@keelson/api";
 import { utf8 } from "@keelson/base";
 
 export type OutputStream = "stdout" | "stderr";
@@ -40,7 +40,7 @@ export type ProgramWorld = {
 };
 
 /** Run time of an unknown program that must run to completion. */
-export const unknownProgramMs = 200;
+const unknownProgramMs = 200;
 
 /** A shell's exit code for a command that cannot be executed. */
 const cannotExecuteCode = 126;

@@ -1,6 +1,5 @@
 // The two forms of `tar` that `kubectl cp` runs: an archive from standard input, and one to standard output.
-import { concatBytes } from "@keelson/base";
-import { fitsTarHeader, joinPaths, scanTar, tar, type TarEntry } from "@keelson/base/internal";
+import { concatBytes, fitsTarHeader, joinPaths, scanTar, tar, type TarEntry } from "@keelson/base";
 import { fileBytesPerContainerMax, filesPerContainerMax, tarBytesMax, tarNameBytesMax } from "../limits.ts";
 import { absolutePath, isDirectory, keysBelow, makeDirectory, readFile, writeFile } from "./files.ts";
 import { type Effects, output, type Program, type ProgramWorld, unknownProgram } from "./program.ts";

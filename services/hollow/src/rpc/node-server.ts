@@ -1,6 +1,6 @@
 // Serves one hollow node's CRI services on one socket. Delays are simulated here; state is in HollowRuntime. Every call
 // first advances the runtime to the current time, and afterwards publishes the resulting events and logs.
-import { realContainersHint } from "@keelson/api/internal";
+import { realContainersHint } from "@keelson/api";
 import { productVersion } from "@keelson/base";
 import type { Clock, Logger, RpcRegistration, RpcSink, Scope, Timer } from "@keelson/ports";
 import { RpcError, rpcStatus, streaming, unary } from "@keelson/ports";

@@ -1,7 +1,7 @@
 // The hollow runtime's state machine: the sandboxes and containers of one node. It is synchronous: `nowMs` (wall clock)
 // is an argument, and `advance` must be called at `nextWakeMs`. The RPC layer maps its errors to gRPC statuses.
 // Invariant: a container's program runs only while its state is RUNNING.
-import { type Behaviour, isHelmTest } from "@keelson/api/internal";
+import { type Behaviour, isHelmTest } from "@keelson/api";
 import { text } from "@keelson/base";
 import { runsToEndAnnotation } from "@keelson/pods";
 import { RpcError, rpcStatus } from "@keelson/ports";

@@ -1,6 +1,5 @@
 // Tests what a user sees of `kubectl exec`, `attach` and `cp` in a simulated container, in stepped time.
-import { concatBytes, text, utf8 } from "@keelson/base";
-import { tar } from "@keelson/base/internal";
+import { concatBytes, tar, text, utf8 } from "@keelson/base";
 import { criv1 } from "@keelson/wire";
 import { expect, it } from "vitest";
 import { fileBytesPerContainerMax } from "../limits.ts";

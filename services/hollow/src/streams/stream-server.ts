@@ -12,8 +12,7 @@ import type {
   Scope,
 } from "@keelson/ports";
 import { RpcError, rpcStatus } from "@keelson/ports";
-import type { ExecStreams } from "@keelson/streams";
-import { type ExecEnd, execProtocols, SpdyExecEnd, WebSocketExecEnd } from "@keelson/streams/internal";
+import { type ExecEnd, execProtocols, type ExecStreams, SpdyExecEnd, WebSocketExecEnd } from "@keelson/streams";
 import { pendingStreamsMax, streamUrlLifeMs } from "../limits.ts";
 import type { ProcessClient, ProcessConnection } from "../runtime/process.ts";
 import { forTerminal, Terminal } from "./terminal.ts";

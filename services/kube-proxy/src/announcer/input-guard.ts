@@ -5,7 +5,7 @@
 import { ipFamily } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Programs } from "@keelson/ports";
-import { ownTransaction } from "@keelson/process/internal";
+import { ownTransaction } from "@keelson/process";
 
 export const guardTable = "inet keelson-load-balancers";
 

@@ -16,7 +16,7 @@ import {
   type NodePlaces,
   removeResetTable,
   resetTable,
-} from "@keelson/netrules/internal";
+} from "@keelson/netrules";
 import type { Clock, Counter, NetProbe, Programs, Scope, TcpChallenges, Telemetry } from "@keelson/ports";
 import { connectTimeoutMs } from "@keelson/reachability";
 import { runNft } from "../nft-filter.ts";

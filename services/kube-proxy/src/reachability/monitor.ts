@@ -1,6 +1,6 @@
 // Drives the failure detector with this node's clock and sockets, and keeps its peers in step with the Nodes.
 import { AppError, messageOf, type Prng } from "@keelson/base";
-import type { NodePlaces } from "@keelson/netrules/internal";
+import type { NodePlaces } from "@keelson/netrules";
 import type {
   Clock,
   EchoSocket,

@@ -1,6 +1,6 @@
 // Works out which addresses stop answering when a node is lost.
 import { canonicalAddress } from "@keelson/api";
-import type { NodePlaces } from "@keelson/netrules/internal";
+import type { NodePlaces } from "@keelson/netrules";
 import { addressesOf } from "../node-view.ts";
 import { keelsonPodCidrsOf, type NodeWithSlices } from "./probe-targets.ts";
 

@@ -29,7 +29,7 @@ import {
   type RuntimePod,
   type UsageReport,
 } from "@keelson/pods";
-import type { ZPages } from "@keelson/process/internal";
+import type { ZPages } from "@keelson/process";
 import { decodeSegment, parseQuery } from "@keelson/rest";
 import { streamComponentLog } from "../components/component-logs.ts";
 import type { ComponentPods } from "../components/component-pods.ts";

@@ -1,6 +1,5 @@
 // The kubelet's flags for reserving the host's resources and limiting those of pods.
-import { parseReservation, totalReservation, type Reservation } from "@keelson/pods";
-import type { MemoryQos } from "@keelson/pods/internal";
+import { type MemoryQos, parseReservation, type Reservation, totalReservation } from "@keelson/pods";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import { cpuConfigOf, cpuFlags, type StaticCpuPolicy } from "../cpus/flags.ts";
 

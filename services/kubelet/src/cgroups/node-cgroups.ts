@@ -6,20 +6,21 @@ import {
   allocatableCgroupSettings,
   cgroupDirectory,
   cgroupName,
+  type Cgroups,
+  type CgroupSettings,
+  type ContainerCgroupOptions,
   isTerminalPhase,
+  type Machine,
+  type NodeUsage,
   podCgroupPath,
   podCgroupSettings,
   podHugePages,
+  podMemoryQos,
+  protectedBytes,
   qosCgroupSettings,
   reservedCgroupSettings,
   unlimitedHugePages,
-  type CgroupSettings,
-  type Cgroups,
-  type ContainerCgroupOptions,
-  type Machine,
-  type NodeUsage,
 } from "@keelson/pods";
-import { podMemoryQos, protectedBytes } from "@keelson/pods/internal";
 import type { FileTree, Logger, Programs, Scope } from "@keelson/ports";
 import { readHostCapacity, readSwapBytes } from "../host/host-facts.ts";
 import { nodeCgroupsEveryMs } from "../limits.ts";

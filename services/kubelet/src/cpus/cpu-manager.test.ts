@@ -1,8 +1,7 @@
 // Proves that an exclusive CPU belongs to one pod at a time, across restarts, and that other containers leave it alone.
 import type { Container, Pod } from "@keelson/api";
 import { must, utf8 } from "@keelson/base";
-import { emptyRuntimePod, type RuntimeContainer } from "@keelson/pods";
-import { formatCpuList } from "@keelson/pods/internal";
+import { emptyRuntimePod, formatCpuList, type RuntimeContainer } from "@keelson/pods";
 import { createScope } from "@keelson/process";
 import { createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, test } from "vitest";

@@ -4,16 +4,20 @@ import { type Container, isJsonObject, parseJson, type Pod, qosClassOf } from "@
 import { AppError, must } from "@keelson/base";
 import {
   amountsOfContainer,
+  type Cpu,
+  exclusiveCpuCount,
+  formatCpuList,
   initContainers,
   isSidecar,
   mainContainers,
+  parseCpuList,
   type PendingResize,
   podDirectory,
   podsDirectory,
   type RuntimePod,
+  takeCpus,
   type Verdict,
 } from "@keelson/pods";
-import { type Cpu, exclusiveCpuCount, formatCpuList, parseCpuList, takeCpus } from "@keelson/pods/internal";
 import type { FileTree, Logger, Scope } from "@keelson/ports";
 import { describeFailure } from "../cri/rpc-errors.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";

@@ -1,6 +1,5 @@
 // The kubelet's flags for exclusive CPUs.
-import type { Reservation } from "@keelson/pods";
-import { parseCpuList } from "@keelson/pods/internal";
+import { parseCpuList, type Reservation } from "@keelson/pods";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 
 const supportedOptions = ["full-pcpus-only", "strict-cpu-reservation"];

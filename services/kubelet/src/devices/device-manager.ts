@@ -2,8 +2,7 @@
 // created, and holds until the pod has finished, so no device is given to two pods, also across a restart.
 import { isExtendedResource, type Container, type Pod } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { chooseDevices, deviceChoice, extendedLimits, type DeviceAssignment } from "@keelson/pods";
-import { isClaimedResource } from "@keelson/pods/internal";
+import { chooseDevices, type DeviceAssignment, deviceChoice, extendedLimits, isClaimedResource } from "@keelson/pods";
 import type { FileTree, Scope } from "@keelson/ports";
 import { deviceplugin } from "@keelson/wire/plugins";
 import { failureText, type Plugin, type PluginHandler } from "../plugins/plugin-registry.ts";

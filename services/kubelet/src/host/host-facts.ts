@@ -1,7 +1,6 @@
 // Reads the host's CPUs, PIDs, huge pages and swap from the kernel. What a kernel lacks counts as none.
 import { text } from "@keelson/base";
-import type { HostCapacity, HugePagePool, Machine } from "@keelson/pods";
-import { type Cpu, parseCpuList } from "@keelson/pods/internal";
+import { type Cpu, type HostCapacity, type HugePagePool, type Machine, parseCpuList } from "@keelson/pods";
 import type { FileTree } from "@keelson/ports";
 
 const hugePagesDirectory = "/sys/kernel/mm/hugepages";

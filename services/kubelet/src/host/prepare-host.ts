@@ -1,7 +1,6 @@
 // What the kubelet checks and sets on its host before it starts: reservations, swap, cgroups, kernel tunables and its OOM score.
 import { AppError, utf8 } from "@keelson/base";
-import { reservationProblem, type Machine } from "@keelson/pods";
-import { formatCpuList } from "@keelson/pods/internal";
+import { formatCpuList, type Machine, reservationProblem } from "@keelson/pods";
 import type { Disk, FileTree, Logger } from "@keelson/ports";
 import { Cgroupfs } from "../cgroups/cgroupfs.ts";
 import type { ResourceConfig } from "../cgroups/flags.ts";

@@ -2,17 +2,20 @@
 import type { Pod } from "@keelson/api";
 import { AppError, text } from "@keelson/base";
 import {
-  type CgroupDriver,
   cgroupDirectory,
+  type CgroupDriver,
   cgroupParent,
   cgroupStatsFiles,
   type ContainerDetails,
+  type NodeStalls,
   parseCgroupStats,
   parseNetDev,
+  parsePsi,
   type PodDetails,
   type RuntimePod,
+  stallResources,
+  type Stalls,
 } from "@keelson/pods";
-import { type NodeStalls, parsePsi, stallResources, type Stalls } from "@keelson/pods/internal";
 import type { FileTree } from "@keelson/ports";
 
 export type PodDetailsWorld = {

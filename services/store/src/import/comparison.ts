@@ -2,7 +2,7 @@
 // compared once, and again after each change. A step reads the tables, and then asks etcd for the same keys at the
 // revision that the tables had.
 import { AppError, byteString, equalBytes, keyAfter } from "@keelson/base";
-import type { StateImport } from "@keelson/etcd/internal";
+import type { StateImport } from "@keelson/etcd";
 import type { mvccpb } from "@keelson/wire";
 import { changedKeysMax, comparePageBytes, comparePageKeys, compareTxnKeys } from "./limits.ts";
 import { type ImportSource, quoteKey, zeroKey } from "./source.ts";

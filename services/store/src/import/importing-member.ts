@@ -1,7 +1,7 @@
 // One member of the new cluster during an import: it loads a snapshot, follows etcd's watch and keeps comparing, until a
 // switch completes its data directory. The identity file is written last, so no store starts on an unfinished import.
 import { AppError, messageOf, productVersion } from "@keelson/base";
-import { StateImport } from "@keelson/etcd/internal";
+import { StateImport } from "@keelson/etcd";
 import type { OrderedStorage, Scope, Timer } from "@keelson/ports";
 import type { mvccpb } from "@keelson/wire";
 import { type RestoreWorld, writeFirstLog } from "../member/backup-file.ts";

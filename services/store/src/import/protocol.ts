@@ -1,7 +1,7 @@
 // The calls that an importing member serves on its peer URL. Only imports of one release speak to each other, and nothing
 // of it is stored, so the messages are JSON and no part of the store's gRPC API.
 import { AppError, decodeBase64Loose, encodeBase64, type Init, messageOf, must, text, utf8 } from "@keelson/base";
-import type { ImportEnd } from "@keelson/etcd/internal";
+import type { ImportEnd } from "@keelson/etcd";
 import {
   type RpcCallContext,
   type RpcChannel,

@@ -1,7 +1,7 @@
 // What an import takes from etcd's snapshots: the keys at its start, and the users and roles. No other call of etcd
 // returns the hashes of passwords, so each change of users or roles costs another download.
 import { AppError } from "@keelson/base";
-import { readDatabaseSettings, type StateImport } from "@keelson/etcd/internal";
+import { readDatabaseSettings, type StateImport } from "@keelson/etcd";
 import type { storepb } from "@keelson/wire";
 import type { BackupFile } from "../member/backup-contract.ts";
 import type { BackupWorld } from "../member/backup-file.ts";

@@ -1,9 +1,8 @@
 // The state machine that Raft drives. Each step applies a batch of committed entries, or a part of a large one, in one
 // storage transaction. In the same turn, watchers get the new revisions and callers get their results.
-import type { ApplyResult, StateLoader, StoreState } from "@keelson/etcd";
-import { isCopy } from "@keelson/etcd/internal";
+import { type ApplyResult, isCopy, type StateLoader, type StoreState } from "@keelson/etcd";
 import type { Clock, Metrics, OrderedStorage } from "@keelson/ports";
-import type { Turns } from "@keelson/process/internal";
+import type { Turns } from "@keelson/process";
 import { isDiskFull, type ReplicatedStateMachine, SpaceWaiter, type StateMachineSnapshot } from "@keelson/replication";
 import type { CopyExpiry } from "./copy-expiry.ts";
 import { pressurePollMs } from "./limits.ts";

@@ -2,8 +2,7 @@
 // cluster is restored from the same file with the same flags, so all start with the same state.
 import { archiveDirectory, type ArchivedRevision, fillArchive } from "@keelson/archive";
 import { AppError } from "@keelson/base";
-import { createStoreState, restoredPosition, type StoreState } from "@keelson/etcd";
-import type { Rebirth } from "@keelson/etcd/internal";
+import { createStoreState, type Rebirth, restoredPosition, type StoreState } from "@keelson/etcd";
 import type { Clock, Compression, Disk, OrderedStorage, Secrets, Telemetry } from "@keelson/ports";
 import { confOfMembers, encodeLogMark, openWal } from "@keelson/replication";
 import type { storepb } from "@keelson/wire";

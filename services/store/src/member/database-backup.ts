@@ -1,7 +1,6 @@
 // Backups that are an etcd database: a file from `etcdctl snapshot save` (of this store or of etcd), which ends in a
 // digest, or `member/snap/db` from etcd's data directory, which has none.
-import { AppError, equalBytes, toHex } from "@keelson/base";
-import { LruCache } from "@keelson/base/internal";
+import { AppError, equalBytes, LruCache, toHex } from "@keelson/base";
 import type { BoltReading, Wanted } from "@keelson/bolt";
 import { readDatabaseStatus, snapshotBlockBytes, snapshotDigestBytes } from "@keelson/etcd";
 import type { Secrets } from "@keelson/ports";

@@ -1,7 +1,7 @@
 // Members that were restored separately take their first revision from one clock: that of the member whose proposal of a
 // lineage ID is applied first. Until then none of them serves a client, so no revision of another recovery is issued again.
 import { AppError } from "@keelson/base";
-import { recoveryRevision } from "@keelson/etcd/internal";
+import { recoveryRevision } from "@keelson/etcd";
 import { recoveryRevisionBump } from "../limits.ts";
 import { lineageIdRetryMs } from "./limits.ts";
 import type { StoreNode } from "./store-node.ts";

@@ -3,7 +3,7 @@ import { prefixEnd, text, utf8 } from "@keelson/base";
 import type { StoreState } from "@keelson/etcd";
 import type { Erasure } from "@keelson/mvcc";
 import type { Scope } from "@keelson/ports";
-import type { Turns } from "@keelson/process/internal";
+import type { Turns } from "@keelson/process";
 import { erasesPrefix, erasuresPrefix, erasuresResource, etcdserverpb, mvccpb } from "@keelson/wire";
 import { heldRevision, holdsPrefix, holdsSecrets } from "@keelson/wire";
 import { sweepPauseMs } from "./limits.ts";

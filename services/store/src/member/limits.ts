@@ -35,9 +35,6 @@ export const catchUpGraceMs = 300_000;
 /** Watchers on one stream; a further create is rejected with a reason. */
 export const watchersPerStreamMax = 100_000;
 
-/** Default interval of progress notifications, lengthened by up to a tenth so that streams spread out. */
-export const progressNotifyMs = 10 * 60 * 1000;
-
 /** How far a watch response may exceed the maximum request size before it is fragmented (etcd: 512 KiB). */
 export const fragmentHeadroomBytes = 512 * 1024;
 

@@ -1,23 +1,9 @@
 // One assembled store member, for its service, the simulator and the tools that work on its files.
-export { encodeRangeResponse, encodeRangeStreamResponse } from "./range-answer.ts";
-export { RangeReader } from "./range-reader.ts";
-export type { Gate } from "./admission/admission.ts";
-export { Admission } from "./admission/admission.ts";
-export type { FairLane, LaneTicket } from "./admission/fair-lane.ts";
-export { readCause, traceOf } from "./cause.ts";
-export type { LeaderWatch } from "./leader-watch.ts";
-export { sliceBytesMax, sliceKeysMax } from "./admission/limits.ts";
-export { passwordChecksMax, passwordChecksWaitingMax, rangeStreamFirstKeys, snapshotBlobBytes } from "./limits.ts";
-export { taken } from "./stalled-readers.ts";
 export type { BackupStatus } from "./backup-contract.ts";
-export type { BackupWorld, LaterChanges, RestoreOptions, RestoreWorld } from "./backup-file.ts";
+export type { RestoreOptions } from "./backup-file.ts";
 export { readBackupStatus, restoreBackup } from "./backup-file.ts";
 export type { StoreIdentity } from "./store-identity.ts";
-export { firstIdentity, identityFile, membersAtJoin, writeIdentity } from "./store-identity.ts";
-export type { AuthTokenKind } from "./auth-tokens.ts";
-export { AuthTokens, nobody } from "./auth-tokens.ts";
-export { loopErrors, raftFailure, toRpcError } from "./store-errors.ts";
-export { replacedMember, replacesMetadata } from "./replaces-metadata.ts";
-export type { StoreNode, StoreNodeOptions } from "./store-node.ts";
+export { firstIdentity, identityFile } from "./store-identity.ts";
+export { replacesMetadata } from "./replaces-metadata.ts";
+export type { StoreNode } from "./store-node.ts";
 export { startStoreNode } from "./store-node.ts";
-export type { WatchHub } from "./watch-hub.ts";

@@ -3,8 +3,7 @@
 // A watcher gets a revision whole. One that accepts fragments gets it in those. For any other it is a single message,
 // whose length comes first: so the events are measured, and then encoded and sent piece by piece.
 import { concatBytes } from "@keelson/base";
-import { type PinnedRevision, selectEventsInSteps, type WatchSelection } from "@keelson/etcd";
-import { measureEventsInSteps } from "@keelson/etcd/internal";
+import { measureEventsInSteps, type PinnedRevision, selectEventsInSteps, type WatchSelection } from "@keelson/etcd";
 import type { StepSize, StoredRevision } from "@keelson/mvcc";
 import { type Clock, RpcError, RpcPieces, rpcStatus } from "@keelson/ports";
 import { etcdserverpb, type ExactInt64 } from "@keelson/wire";

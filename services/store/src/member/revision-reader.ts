@@ -2,10 +2,8 @@
 // One delete can have a million events, so a caller opens a revision and reads it in pages. Most are a single page.
 import type { Archive, LogRow, OpenedRevision, RevisionRange } from "@keelson/archive";
 import { must } from "@keelson/base";
-import type { PinnedRevision, StoreState } from "@keelson/etcd";
-import { stateReplaced } from "@keelson/etcd/internal";
-import { decodedEventBytes, type StoredRevision } from "@keelson/mvcc";
-import { eventOf, keysOf } from "@keelson/mvcc/internal";
+import { type PinnedRevision, stateReplaced, type StoreState } from "@keelson/etcd";
+import { decodedEventBytes, eventOf, keysOf, type StoredRevision } from "@keelson/mvcc";
 import type { mvccpb } from "@keelson/wire";
 import { archiveScanSize, databaseScanSize } from "./limits.ts";
 

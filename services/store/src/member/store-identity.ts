@@ -2,8 +2,7 @@
 import { decodeBase64, encodeBase64 } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
 import { writeAtomically } from "@keelson/process";
-import { type Member, confOfMembers, decodeLogMark, encodeLogMark } from "@keelson/replication";
-import { hexId } from "@keelson/replication/internal";
+import { confOfMembers, decodeLogMark, encodeLogMark, hexId, type Member } from "@keelson/replication";
 import { clusterId, memberId } from "./member-ids.ts";
 
 export type StoreIdentity = {

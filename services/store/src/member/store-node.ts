@@ -1,21 +1,20 @@
 // Assembles one store member: the state machine, the Raft group and the loops around them. Request handlers use nothing
 // else. Start order: the state, the loops that the state machine calls, the Raft group, then whatever needs the group.
 // `stop` transfers leadership before it closes anything.
-import { clusterTimeStamp, type ApplyResult, type StoreState } from "@keelson/etcd";
-import { DuplicateFilter } from "@keelson/etcd/internal";
+import { type ApplyResult, clusterTimeStamp, DuplicateFilter, type StoreState } from "@keelson/etcd";
 import type { StepSize } from "@keelson/mvcc";
 import type { Clock, Compression, Disk, Entropy, OrderedStorage, OwnedScope, Sha256, Telemetry } from "@keelson/ports";
 import type { Init } from "@keelson/base";
 import { etcdserverpb, type storepb } from "@keelson/wire";
 import {
+  createRaftGroup,
+  isReplicaId,
   type PeerChannels,
   type PeerTransport,
   type RaftGroup,
   type RaftGroupConfig,
   type RaftStatus,
-  createRaftGroup,
 } from "@keelson/replication";
-import { isReplicaId } from "@keelson/replication/internal";
 import { Admission } from "./admission/admission.ts";
 import { createStoreStateMachine } from "./apply-loop.ts";
 import { MemberArchive } from "./archive/member-archive.ts";

@@ -7,7 +7,7 @@ import { createPrng, must, type Prng } from "@keelson/base";
 import { type ApplyResult, encodeEvents, type StoreState } from "@keelson/etcd";
 import type { RevisionRecord, StoredRevision } from "@keelson/mvcc";
 import type { Clock, Counter, Metrics } from "@keelson/ports";
-import { Turns } from "@keelson/process/internal";
+import { Turns } from "@keelson/process";
 import type { ExactInt64 } from "@keelson/wire";
 import { BoundedMap } from "./bounded-map.ts";
 import { catchUpCacheMax, watchResponseBytes } from "./limits.ts";

@@ -9,13 +9,10 @@
 //   4. Rename the new identity over the old one.
 //
 // A start that finds the file of step 2 goes on with step 3, with or without a flag.
-import { Archive, archiveDirectory, type ArchiveOptions, segmentChunks } from "@keelson/archive";
-import { relabelArchive } from "@keelson/archive/internal";
+import { Archive, archiveDirectory, type ArchiveOptions, relabelArchive, segmentChunks } from "@keelson/archive";
 import { must, toHex } from "@keelson/base";
-import type { StoreState } from "@keelson/etcd";
-import { clockWaitMs, recoveryRevision } from "@keelson/etcd/internal";
-import type { CommittedEntry } from "@keelson/replication";
-import { memberIdFrom, removeLog } from "@keelson/replication/internal";
+import { clockWaitMs, recoveryRevision, type StoreState } from "@keelson/etcd";
+import { type CommittedEntry, memberIdFrom, removeLog } from "@keelson/replication";
 import type { StoreConfig } from "../config.ts";
 import { readIdentity } from "../identity.ts";
 import { recoveryRevisionBump } from "../limits.ts";

@@ -2,11 +2,9 @@
 // `--force-new-cluster`. The two differ in what they refuse. `convert-member.ts` does
 // the rest for both.
 import { AppError, formatDuration } from "@keelson/base";
-import type { StoreState } from "@keelson/etcd";
-import { decodeProposal } from "@keelson/etcd/internal";
+import { decodeProposal, type StoreState } from "@keelson/etcd";
 import { writeAtomically } from "@keelson/process";
-import type { CommittedEntry } from "@keelson/replication";
-import { isReplicaId, readStoppedMember } from "@keelson/replication/internal";
+import { type CommittedEntry, isReplicaId, readStoppedMember } from "@keelson/replication";
 import { openState } from "../member/open-state.ts";
 import type { StoreIdentity } from "../member/store-identity.ts";
 import { progressFile, readProgress } from "../replica/lag.ts";

@@ -1,7 +1,7 @@
 // Brings the state of a member that will never run again up to the end of its log, so that a snapshot of it lacks no write.
 import type { StoreState } from "@keelson/etcd";
 import type { Disk } from "@keelson/ports";
-import { readStoppedMember } from "@keelson/replication/internal";
+import { readStoppedMember } from "@keelson/replication";
 import { readIdentity } from "../identity.ts";
 import { identityFile } from "../member/store-identity.ts";
 

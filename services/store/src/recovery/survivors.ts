@@ -2,8 +2,7 @@
 // a lost site from one that is cut off. That decision is the operator's.
 import { AppError } from "@keelson/base";
 import { type RpcClient, RpcError, type TlsMaterial } from "@keelson/ports";
-import { describeCluster, type Member } from "@keelson/replication";
-import { dialTargetOf } from "@keelson/replication/internal";
+import { describeCluster, dialTargetOf, type Member } from "@keelson/replication";
 import { storepb } from "@keelson/wire";
 import { quorumProofMs, takeoverRounds } from "../limits.ts";
 import type { StoreIdentity } from "../member/store-identity.ts";

@@ -9,7 +9,7 @@ import { createMemoryDisk, MemoryStorage } from "@keelson/sim";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { expect, onTestFinished, test } from "vitest";
 import { Cluster, ids } from "../../../../test/sim/store/virtual-cluster.ts";
-import { eventOf } from "@keelson/mvcc/internal";
+import { eventOf } from "@keelson/mvcc";
 import type { StoreNode } from "../member/store-node.ts";
 import { backupService } from "./backup.ts";
 

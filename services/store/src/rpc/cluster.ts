@@ -3,8 +3,7 @@
 import { unary, type RpcRegistration, type RpcCallContext } from "@keelson/ports";
 import { loopErrors, raftFailure, toRpcError } from "../member/store-errors.ts";
 import { replacedMember } from "../member/replaces-metadata.ts";
-import { type Member, type MemberChange, parseStoreUrl } from "@keelson/replication";
-import { memberIdFrom } from "@keelson/replication/internal";
+import { type Member, type MemberChange, memberIdFrom, parseStoreUrl } from "@keelson/replication";
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb, storepb } from "@keelson/wire";
 
@@ -57,7 +56,7 @@ export function clusterService(node: StoreNode): RpcRegistration[] {
   ];
 }
 
-export function toWire(member: Member): etcdserverpb.Member {
+function toWire(member: Member): etcdserverpb.Member {
   return {
     ID: member.id,
     name: member.name,

@@ -12,7 +12,7 @@ const { Lease, LeaseTimeToLiveResponse } = etcdserverpb;
 /** Keepalives in flight per stream. The next request is read when there are fewer. */
 const keepAlivesInFlightMax = 1_000;
 /** etcd's minimum: 1.5 times its default election timeout, rounded up. */
-export const minTtlSeconds = 2;
+const minTtlSeconds = 2;
 
 export function leaseService(node: StoreNode, stop: StopSignal): RpcRegistration[] {
   return [

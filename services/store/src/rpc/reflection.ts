@@ -1,7 +1,7 @@
 // gRPC server reflection, so that grpcurl and similar tools need no proto files. It serves only definitions, which are public.
 import { assert, decodeBase64, type Init } from "@keelson/base";
 import { rpcStatus, streaming, type RpcRegistration } from "@keelson/ports";
-import { type FileDescriptor, reflectionpb, storeFileDescriptors } from "@keelson/wire/internal";
+import { type FileDescriptor, reflectionpb, storeFileDescriptors } from "@keelson/wire/reflection";
 import type { StopSignal } from "./stop-signal.ts";
 
 type Response = Init<reflectionpb.ServerReflectionResponse>;

@@ -1,8 +1,7 @@
 // keelson.store.v1.Sessions: transactions that a client may repeat at any member. The leader lets one attempt into the
 // log (duplicate-filter.ts in @keelson/etcd). The others are answered from the session table.
 import { emptyBytes, type Init } from "@keelson/base";
-import { checkTxn, encodeProposal, isReadOnlyTxn } from "@keelson/etcd";
-import { rebuildResponse } from "@keelson/etcd/internal";
+import { checkTxn, encodeProposal, isReadOnlyTxn, rebuildResponse } from "@keelson/etcd";
 import { type RpcCallContext, RpcError, type RpcRegistration, rpcStatus, unary } from "@keelson/ports";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { sessionOffersMax } from "../member/limits.ts";

@@ -33,8 +33,8 @@ export async function serveHttps(
   { name = "localhost", clients }: { readonly name?: string; readonly clients?: string } = {},
 ): Promise<HttpsServer> {
   // Loaded here, because most runs need no certificate.
-  const { createAuthority, issueCertificate } = await import("@keelson/local");
-  const ca = await createAuthority("conformance");
+  const { createCa, issueCertificate } = await import("@keelson/pki");
+  const ca = await createCa("conformance");
   const leaf = { commonName: name, addresses: ["127.0.0.1"], dnsNames: [name], usage: ["server" as const] };
   const { certificate: cert, key } = await issueCertificate(ca, leaf);
   const tls = { cert, key, ...(clients !== undefined && { ca: clients, requestCert: true }) };

@@ -1,6 +1,6 @@
 // Callers with no certificate or a foreign one, on ports that require one.
 import { createGrpcClient } from "@keelson/adapters";
-import { createAuthority, issueCertificate } from "@keelson/pki";
+import { createCa, issueCertificate } from "@keelson/pki";
 import { RpcError, type TlsMaterial } from "@keelson/ports";
 import { etcdserverpb, raftpb } from "@keelson/wire";
 import type { Attack, Target } from "../attack.ts";
@@ -13,7 +13,7 @@ export const certificateAttacks: readonly Attack[] = [
     only: "tls",
     run: async (target) => {
       const ca = target.cluster.clientTls?.ca ?? "";
-      const authority = await createAuthority("somebody else");
+      const authority = await createCa("somebody else");
       const foreign = await issueCertificate(authority, { commonName: "root", usage: ["client"] });
       while (target.going) {
         await refused(target, { ca });

@@ -4,7 +4,7 @@ import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import type { JsonObject } from "@keelson/api";
-import { createAuthority, issueCertificate } from "@keelson/pki";
+import { createCa, issueCertificate } from "@keelson/pki";
 
 export type Webhook = {
   readonly clientConfig: { readonly url: string; readonly caBundle: string };
@@ -14,7 +14,7 @@ export type Webhook = {
 };
 
 export async function startWebhook(): Promise<Webhook> {
-  const authority = await createAuthority("webhook-ca");
+  const authority = await createCa("webhook-ca");
   const { certificate, key } = await issueCertificate(authority, {
     commonName: "webhook",
     addresses: ["127.0.0.1"],

@@ -1,7 +1,6 @@
 // The scheduler creates a ResourceClaim for a pod's extended resources that a DeviceClass provides. The pod has been charged
 // for them, so one such claim per pod is charged only for what goes beyond that.
-import { controllerOf, type KubeObject, type Pod } from "@keelson/api";
-import { isExtendedResourceClaim } from "@keelson/api/internal";
+import { controllerOf, isExtendedResourceClaim, type KubeObject, type Pod } from "@keelson/api";
 import { type Amounts, subtractAmounts } from "./amounts.ts";
 import { usageOf } from "./quota-usage.ts";
 

@@ -21,7 +21,7 @@ export function isServed(definition: CustomResourceDefinition): boolean {
 export type NewCondition = Omit<Condition, "type" | "lastTransitionTime"> & { readonly type: ConditionType };
 
 /** `now` (RFC 3339) becomes lastTransitionTime only if the status changes. */
-export function withCondition(conditions: readonly Condition[], next: NewCondition, now: string): readonly Condition[] {
+function withCondition(conditions: readonly Condition[], next: NewCondition, now: string): readonly Condition[] {
   const before = conditions.find(({ type }) => type === next.type);
   const since = before?.status === next.status ? (before.lastTransitionTime ?? now) : now;
   const { type, status, reason, message } = next;

@@ -20,7 +20,7 @@ function nodeOf({ object }: Found): ObjectRef {
 }
 
 /** The Secrets, ConfigMaps and the node that every failing pod has, and no working one. */
-export function differencesIn({ failing, working }: Sample): readonly ObjectRef[] {
+function differencesIn({ failing, working }: Sample): readonly ObjectRef[] {
   const factorsOf = (pod: Found): readonly ObjectRef[] =>
     [...referencesOf(pod.object).map(({ ref }) => ref), nodeOf(pod)].filter(
       ({ resource, name }) => resource !== "persistentvolumeclaims" && name !== "" && name !== rootCertificates,

@@ -8,7 +8,7 @@ import { evictionWindowMs } from "../limits.ts";
 import { type Context, isYoung, type Problem, problemsAt } from "../rule.ts";
 
 /** Why the kubelet ended a pod or refused it, or "". A pod that exits cleanly when it is evicted has only the Event. */
-export function evictionOf({ cluster }: Context, pod: Found): string {
+function evictionOf({ cluster }: Context, pod: Found): string {
   const reason = textAt(pod.object, "status", "reason");
   if (reason !== "") return `${reason}: ${textAt(pod.object, "status", "message")}`;
   const event = warningsOf(cluster, pod).find((warning) => warning.reason === "Evicted");

@@ -163,11 +163,11 @@ export function commandsOf(steps: readonly Step[]): readonly Command[] {
 }
 
 /** The step that stands for a command. */
-export function weightiestOf(command: Command): Step {
+function weightiestOf(command: Command): Step {
   return command.reduce((best, step) => (step.lead.weight > best.lead.weight ? step : best));
 }
 
-export async function suspectsOf(
+async function suspectsOf(
   reader: Reader,
   ranked: readonly (readonly [Step, Pick<Lead, "reason" | "text">])[],
 ): Promise<readonly Suspect[]> {

@@ -1,6 +1,6 @@
 // Finds a workload's last healthy pod, among its current and its deleted ones, and the beginning of its failure.
 import { isTerminating, type JsonObject, textAt } from "@keelson/api";
-import { isReady } from "@keelson/findings/internal";
+import { isReady } from "@keelson/findings";
 import { relatedObjectsMax } from "../limits.ts";
 import { builtinRef, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";

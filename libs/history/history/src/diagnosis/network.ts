@@ -1,7 +1,6 @@
 // Asks the model's rules for NetworkPolicies about a state of the cluster, and collects the changes of the policies.
 import { type JsonObject, labelsMatch, type NetworkPolicy, textAt } from "@keelson/api";
-import { type Connection, denyingPolicies } from "@keelson/findings";
-import { labelsOf } from "@keelson/findings/internal";
+import { type Connection, denyingPolicies, labelsOf } from "@keelson/findings";
 import { builtinRef } from "../object-ref.ts";
 import { labelsOfNamespace } from "./admission.ts";
 import { touches } from "./edits.ts";

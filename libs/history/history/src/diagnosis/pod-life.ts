@@ -1,7 +1,6 @@
 // What the changes of one pod say about its health: whether it worked, for how long, and when it began to fail.
 import { conditionOf, isTerminating, type JsonObject, type JsonValue, objectAt, textAt } from "@keelson/api";
-import { containerStatusesOf } from "@keelson/findings";
-import { isReady } from "@keelson/findings/internal";
+import { containerStatusesOf, isReady } from "@keelson/findings";
 import type { LoadedChange } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
 import { loopPeriodsMin, settledMs, stableMs } from "./limits.ts";

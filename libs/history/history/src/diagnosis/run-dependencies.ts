@@ -1,7 +1,6 @@
 // A running container's own template and settings, and how well an edit of each fits the way in which it fails.
 import { compareQuantity, type JsonObject, type JsonValue, parseQuantity, textAt } from "@keelson/api";
-import { type Reference, referencesOf } from "@keelson/findings";
-import { rootCertificates } from "@keelson/findings/internal";
+import { type Reference, referencesOf, rootCertificates } from "@keelson/findings";
 import { displayName, isResource, keyOfRef } from "../object-ref.ts";
 import { isSecret } from "../presentation.ts";
 import { isRestart } from "./admission.ts";

@@ -1,8 +1,7 @@
 // The counterfactual tests for a Service that leads nowhere. Pods come and go, so its selector is tried on the
 // workloads' templates.
 import { controllerReference, isTerminating, type JsonValue, listAt, textAt } from "@keelson/api";
-import { hasTargetPort, isFinished, replicasOf, selects } from "@keelson/findings";
-import { templateOf } from "@keelson/findings/internal";
+import { hasTargetPort, isFinished, replicasOf, selects, templateOf } from "@keelson/findings";
 import { waitsPerObjectMax } from "../limits.ts";
 import { builtinRef, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import type { Found } from "../reader.ts";

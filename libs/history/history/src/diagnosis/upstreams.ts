@@ -1,7 +1,6 @@
 // The Services that a pod may call: those that its settings or its error name, and then the others of its namespace.
 import { type JsonObject, listAt, objectAt, textAt } from "@keelson/api";
-import { containersOf, referencesOf, selects } from "@keelson/findings";
-import { rootCertificates } from "@keelson/findings/internal";
+import { containersOf, referencesOf, rootCertificates, selects } from "@keelson/findings";
 import { builtinRef, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import type { Found } from "../reader.ts";
 import { referencesMax, settingsLengthMax, upstreamsMax } from "./limits.ts";

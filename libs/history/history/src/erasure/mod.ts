@@ -1,5 +1,5 @@
 // What `keelson forget` erases, and which copies it leaves. The API server carries it out.
-export type { Copy, ErasurePlan, ErasureResult, FormerRevision, PendingPlace } from "./contract.ts";
+export type { ErasurePlan, ErasureResult, FormerRevision, PendingPlace } from "./contract.ts";
 export { findCopies } from "./copies.ts";
 export { withoutEarlierValues } from "./last-applied.ts";
 export { type ErasureNote, noteIn, replacementOf } from "./replacement.ts";

@@ -7,10 +7,12 @@ import {
   type Input,
   type Log,
   type LogRequest,
+  presentable,
   type Read,
+  refKey,
   type Unknown,
+  wantedLogs,
 } from "@keelson/findings";
-import { presentable, refKey, wantedLogs } from "@keelson/findings/internal";
 import { builtinRef, displayName, isCustom, keyOfRef, resourceName } from "../object-ref.ts";
 import { SecretMask } from "../redaction/secret-mask.ts";
 import { type DiscoveredKind, kindNamed } from "./discovery.ts";

@@ -11,9 +11,9 @@ import {
   type Read,
   type Scope,
   type Unknown,
+  wantedLogs,
   wantedResources,
 } from "@keelson/findings";
-import { wantedLogs } from "@keelson/findings/internal";
 import type { HistoryClient } from "../client.ts";
 import { builtinRef, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import { SecretMask } from "../redaction/secret-mask.ts";

@@ -1,8 +1,7 @@
 // Reads the last lines of the logs that the model asks for, within a few seconds whatever the kubelets do.
 import { utf8 } from "@keelson/base";
 import { inParallel, withQuery } from "@keelson/control";
-import type { Log, LogRequest, Unknown } from "@keelson/findings";
-import { isMissingLog, presentable } from "@keelson/findings/internal";
+import { isMissingLog, type Log, type LogRequest, presentable, type Unknown } from "@keelson/findings";
 import { builtinRef, type ObjectRef } from "../object-ref.ts";
 import { getsAtOnce, logMsMax } from "./limits.ts";
 import { maskLogLine, type PodMask } from "./pod-secrets.ts";

@@ -1,7 +1,7 @@
 // People change an object by deleting it and creating it again, often in two commands. Taking back the creation alone
 // would leave them with no object at all, so it counts as a change of the deleted one.
 import type { JsonObject } from "@keelson/api";
-import { ReferenceGraph } from "@keelson/findings/internal";
+import { ReferenceGraph } from "@keelson/findings";
 import { commandGapMs } from "../limits.ts";
 import { isResource, type ObjectRef, resourceName } from "../object-ref.ts";
 import { uidOf } from "../owners.ts";

@@ -54,7 +54,7 @@ export function deletesClaims(set: JsonObject | undefined, when: "whenScaled" | 
   return textAt(set, "spec", "persistentVolumeClaimRetentionPolicy", when) === "Delete";
 }
 
-export function firstOrdinalOf(set: JsonObject): number {
+function firstOrdinalOf(set: JsonObject): number {
   return Number(fieldAt(set, "spec", "ordinals", "start") ?? 0);
 }
 

@@ -202,7 +202,7 @@ function isUnauthorized({ code, body }: ApiResponse): boolean {
 }
 
 /** Throws ApiError for a response that says nothing about the write. */
-export function refusalOf(response: ApiResponse): Refusal {
+function refusalOf(response: ApiResponse): Refusal {
   // An API server quotes a whole patch that it cannot decode, and a value of the wrong type, also those of a Secret.
   const message = textAt(answered(response).body, "message")
     .replace(/(?<=patch: )Invalid value: ".*": /s, "")

@@ -1,8 +1,7 @@
 // Builds the graph of references for a state of the copy. The copy holds only a part of a custom resource or a ConfigMap, so the
 // graph gets those as the cluster has them, or as the change writes them.
 import { isTerminating, type JsonObject, objectAt, objectsAt } from "@keelson/api";
-import type { Found } from "@keelson/findings";
-import { ReferenceGraph } from "@keelson/findings/internal";
+import { type Found, ReferenceGraph } from "@keelson/findings";
 import { withoutFields } from "@keelson/history";
 import { subjectKey, type Write } from "../cluster/dry-runs.ts";
 import { contentsOf, unreduced } from "../cluster/reduce.ts";

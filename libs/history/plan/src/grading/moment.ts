@@ -12,8 +12,7 @@ import {
   type ResourceType,
 } from "@keelson/api";
 import { isActive } from "@keelson/controllers";
-import { templatePathOf } from "@keelson/findings";
-import type { ReferenceGraph, Use } from "@keelson/findings/internal";
+import { type ReferenceGraph, templatePathOf, type Use } from "@keelson/findings";
 import type { Write } from "../cluster/dry-runs.ts";
 import { isListed, type Snapshot } from "../cluster/snapshot.ts";
 import type { ObjectRef } from "../report.ts";

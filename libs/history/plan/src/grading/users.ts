@@ -10,8 +10,15 @@ import {
   stringAt,
   stringsAt,
 } from "@keelson/api";
-import { accountOf, containersOf, type ResourceRef, rulesOfRole, selects } from "@keelson/findings";
-import { displayName, type Use } from "@keelson/findings/internal";
+import {
+  accountOf,
+  containersOf,
+  displayName,
+  type ResourceRef,
+  rulesOfRole,
+  selects,
+  type Use,
+} from "@keelson/findings";
 import { type Binding, type PolicyRule, type RbacSource, ruleAllows, rulesFor, type Subject } from "@keelson/rest";
 import { isBuiltIn } from "../cluster/snapshot.ts";
 import type { ObjectRef } from "../report.ts";

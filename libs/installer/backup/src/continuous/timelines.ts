@@ -28,7 +28,7 @@ export function timelineOf({ timeline, store }: TimelineId, files: readonly List
   };
 }
 
-export function compareFiles(a: ListedFile, b: ListedFile): number {
+function compareFiles(a: ListedFile, b: ListedFile): number {
   return a.first - b.first || a.timeMs - b.timeMs || (a.file < b.file ? -1 : 1);
 }
 

@@ -24,7 +24,7 @@ const keyBytes = 32;
 const keyName = /^keelson-(\d+)-[0-9a-f]+$/;
 
 /** The keyring of a new cluster: one key, which encrypts. */
-export function newKeyring(): Keyring {
+function newKeyring(): Keyring {
   return withNewestKeyActive(withNewKey(emptyKeyring));
 }
 

@@ -2,7 +2,6 @@
 export { archivePath, archivesDirectory, loadArchive, removeUnlistedArchives, storeCopy } from "./archive.ts";
 export {
   changeCatalog,
-  type ImageArchive,
   type NodeImageReport,
   otherArchitecture,
   readCatalog,
@@ -14,7 +13,6 @@ export {
   writeRegistries,
 } from "./catalog.ts";
 export { syncEveryMs } from "./limits.ts";
-export { type ImageNode, NodeImages, readDesired } from "./node-images.ts";
+export { NodeImages, readDesired } from "./node-images.ts";
 export { normalizeReference } from "./reference.ts";
-export { parseRegistries, type Registries } from "./registries-file.ts";
-export * from "./deprecated.ts";
+export { parseRegistries } from "./registries-file.ts";

@@ -1,5 +1,5 @@
 // Lists the files and symbolic links of a tar file, without reading their contents.
-import { scanTar } from "@keelson/base/internal";
+import { scanTar } from "@keelson/base";
 import { tarMembersMax, tarNameBytesMax } from "./limits.ts";
 
 export type TarMember =

@@ -1,7 +1,7 @@
 // The entries of an image's tar archives, with their usual permissions.
-import type { TarEntry } from "@keelson/base/internal";
+import type { TarEntry } from "@keelson/base";
 
-export { sizeOf, tar, type TarEntry } from "@keelson/base/internal";
+export { sizeOf, tar, type TarEntry } from "@keelson/base";
 
 export function directory(path: string, mode = 0o755): TarEntry {
   return { path, mode, body: { kind: "directory" } };

@@ -2,7 +2,7 @@
 // trusts. They start with the cluster if the relay's configuration exists, and otherwise on demand.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { memorySettings } from "@keelson/adapters/memory/internal";
+import { memorySettings } from "@keelson/adapters/memory";
 import { environment, findNatsServer } from "@keelson/components";
 import { compileCache, type Layout, ownModulesFlag, type ProcessSpec, sourceEnding } from "@keelson/supervisor";
 import { ports } from "../layout.ts";

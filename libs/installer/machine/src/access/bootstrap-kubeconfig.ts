@@ -1,7 +1,7 @@
 // Removes the join token from a worker once its kubelet has a certificate. While the certificate is missing or has expired the
 // file stays, since it is then the kubelet's only way in.
 import { existsSync, rmSync } from "node:fs";
-import { lifeOf } from "@keelson/pki";
+import { validityOf } from "@keelson/pki";
 import type { MachineFiles } from "../files.ts";
 import { readKubeconfig } from "../pki/kubeconfigs.ts";
 import { repeat } from "../repeat.ts";
@@ -13,7 +13,7 @@ const checkEveryMs = 1_000;
 export function removeBootstrapKubeconfig(files: MachineFiles, nowMs: number): boolean {
   const path = files.kubeconfig("bootstrap-kubelet");
   if (!existsSync(path)) return true;
-  const life = lifeOf(readKubeconfig(files.kubeconfig("kubelet"))?.certificate ?? "");
+  const life = validityOf(readKubeconfig(files.kubeconfig("kubelet"))?.certificate ?? "");
   if (life === undefined || life.toMs <= nowMs) return false;
   rmSync(path, { force: true });
   return true;

@@ -4,7 +4,7 @@ import { createOwnCertificates } from "@keelson/adapters/own-certificates";
 import { type CertificateSigningRequest, nodeNetworkSigner, nodeNetworkUsers, resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
-import { type KeyPair, lifeOf } from "@keelson/pki";
+import { type KeyPair, validityOf } from "@keelson/pki";
 import { refused } from "../api/api-access.ts";
 
 export type NetworkProcess = keyof typeof nodeNetworkUsers;
@@ -32,9 +32,9 @@ export class NetworkCertificate {
 
   /** It is also due when the kubelet has a newer one, so that it follows the kubelet to a new CA. */
   isDue(certificate: string, kubeletCertificate: string, nowMs: number): boolean {
-    const life = lifeOf(certificate);
+    const life = validityOf(certificate);
     if (life === undefined || !this.isUsable(certificate, nowMs) || nowMs < life.fromMs) return true;
-    if (life.fromMs < (lifeOf(kubeletCertificate)?.fromMs ?? 0)) return true;
+    if (life.fromMs < (validityOf(kubeletCertificate)?.fromMs ?? 0)) return true;
     return nowMs >= life.fromMs + (life.toMs - life.fromMs) * renewAtShare;
   }
 

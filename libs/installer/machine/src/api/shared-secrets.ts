@@ -12,7 +12,7 @@ import { newJoinToken, tokenSecret } from "./join-token.ts";
 import { open, seal } from "./sealed.ts";
 
 export const sharedSecretName = "kubeadm-certs";
-export const certificateKeyLifeMs = 2 * 60 * 60 * 1_000;
+const certificateKeyLifeMs = 2 * 60 * 60 * 1_000;
 const secretPath = `kube-system/${sharedSecretName}`;
 /** An API server that has just started may be slow to answer. */
 const uploadLimitMs = 60_000;

@@ -9,7 +9,14 @@ import { repeat } from "../repeat.ts";
 import { findSettings } from "../settings/machine-settings.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
 import { defaultBackupDirectory } from "./default-schedule.ts";
-import { cleanUpLimitMs, messageCharsMax, pollMs, previousStorePollMs, previousStoreRetryMs, runLimitMs } from "./limits.ts";
+import {
+  cleanUpLimitMs,
+  messageCharsMax,
+  pollMs,
+  previousStorePollMs,
+  previousStoreRetryMs,
+  runLimitMs,
+} from "./limits.ts";
 import { previousStores } from "./previous-stores.ts";
 import { withScheduleStore } from "./schedule-store.ts";
 import { BackupScheduler, type RunOutcome } from "./scheduler.ts";
@@ -25,7 +32,8 @@ export function runScheduledBackups({ files, settings }: AgentContext): RunningT
     withStore: async (use) => {
       // A command that is rolled back must leave no backup behind, and a restore's must not replace a good one.
       const operation = findSettings(files.settings)?.operation;
-      if (operation === undefined || operation.kind === "reconfigure") await withScheduleStore(files, settings.address, use);
+      if (operation === undefined || operation.kind === "reconfigure")
+        await withScheduleStore(files, settings.address, use);
     },
     lacksDefaultBackup: () => {
       const directory = defaultBackupDirectory(files);
@@ -65,7 +73,10 @@ export function encryptPreviousStores({ files, settings }: AgentContext): Runnin
   if (settings.role !== "control-plane") return undefined;
   return repeat("encrypt the store from before a restore", async (signal) => {
     if (previousStores(files).length === 0) return { againMs: previousStorePollMs };
-    const { ok, message } = await runBackupProcess(["--encrypt-previous-stores", "--data-dir", files.layout.dataDir], signal);
+    const { ok, message } = await runBackupProcess(
+      ["--encrypt-previous-stores", "--data-dir", files.layout.dataDir],
+      signal,
+    );
     return ok ? { againMs: previousStorePollMs } : { againMs: previousStoreRetryMs, warnings: [message] };
   });
 }

@@ -31,7 +31,8 @@ export async function makeRoom(storage: BackupStorage, { bytes, disk, replacesTh
   let missing = bytes + reserve - disk.free;
   if (missing <= 0) return;
   const own = (await listBackups(storage)).filter(
-    ({ kind, machine }) => kind === "scheduled" && replacesThoseOf !== undefined && machine === machineTag(replacesThoseOf),
+    ({ kind, machine }) =>
+      kind === "scheduled" && replacesThoseOf !== undefined && machine === machineTag(replacesThoseOf),
   );
   const surplus: string[] = [];
   for (const [index, backup] of own.entries()) {

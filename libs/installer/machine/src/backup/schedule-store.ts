@@ -70,7 +70,8 @@ export class ScheduleStore {
    */
   async read(): Promise<BackupSchedule | undefined> {
     const { entry } = await this.#client.get(sealedSettings.schedule.key);
-    if (entry === undefined) return (await this.#client.get(offKey)).entry === undefined ? this.#defaultSchedule() : undefined;
+    if (entry === undefined)
+      return (await this.#client.get(offKey)).entry === undefined ? this.#defaultSchedule() : undefined;
     let stored: BackupSchedule;
     try {
       stored = this.#decrypt(sealedSettings.schedule, entry) as BackupSchedule;
@@ -79,7 +80,8 @@ export class ScheduleStore {
       if (fallback === undefined) throw error;
       return { ...fallback, warning: messageOf(error) };
     }
-    const passphrase = stored.isPlain === true || stored.passphrase !== undefined ? undefined : this.#defaultSchedule()?.passphrase;
+    const passphrase =
+      stored.isPlain === true || stored.passphrase !== undefined ? undefined : this.#defaultSchedule()?.passphrase;
     if (passphrase === undefined) return stored;
     const warning = `scheduled backups are now encrypted, and a restore needs /etc/kubernetes/pki/${backupPassphraseFile}; keep a copy of it away from the cluster, and then set the schedule again`;
     return { ...stored, passphrase, warning };

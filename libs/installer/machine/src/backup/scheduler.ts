@@ -50,7 +50,10 @@ export class BackupScheduler {
     const ofSchedule = this.#scheduleWarning === undefined ? [] : [this.#scheduleWarning];
     if (this.#last === undefined || this.#last.ok) return ofSchedule;
     const { machine, endedAtMs, message } = this.#last;
-    return [...ofSchedule, `the scheduled backup on ${machine} failed at ${new Date(endedAtMs).toISOString()}: ${message}`];
+    return [
+      ...ofSchedule,
+      `the scheduled backup on ${machine} failed at ${new Date(endedAtMs).toISOString()}: ${message}`,
+    ];
   }
 
   async stop(): Promise<void> {

@@ -1,5 +1,5 @@
 // Tells the user which fields of a machine's KubeletConfiguration have no effect. The kubelet itself only logs them.
-import { readKubeletConfiguration } from "@keelson/service-kubelet/internal";
+import { readKubeletConfiguration } from "@keelson/service-kubelet/config-file";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
 import { type FileContents, findFlagFiles, readFrom } from "./find-files.ts";

@@ -10,7 +10,7 @@
  */
 export const leaseTtlSeconds = 3;
 /** The rest of the TTL is left to the kernel, whose address timer is coarse. */
-export const tenureMs = 2_400;
+const tenureMs = 2_400;
 /** ARP is lossy: the first renewals each repeat the announcement, later ones refresh it now and then. */
 const announcements = { first: 3, every: 40 } as const;
 

@@ -32,7 +32,7 @@ const restartsPollMs = 2_000;
 
 /** What the agent reports on its control socket. `isHalted`: it will start no process, and a warning says why. */
 export type MachineReport = ClusterReport & { readonly isHalted: boolean; readonly problems: readonly Problem[] };
-export const unitName = "keelson.service";
+const unitName = "keelson.service";
 const unitFile = `/etc/systemd/system/${unitName}`;
 const commandLine = mainOf("cli");
 /** An installation other than the distribution's package, such as a checkout, gets its own unit. */

@@ -227,7 +227,7 @@ export async function publishJoinObjects(invitation: Invitation): Promise<void> 
 }
 
 /** Where machines that join find the API. */
-export function endpointOf(settings: MachineSettings): string {
+function endpointOf(settings: MachineSettings): string {
   return sharedEndpointOf(settings) ?? ownEndpointOf(settings);
 }
 

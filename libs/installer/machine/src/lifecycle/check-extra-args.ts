@@ -1,6 +1,6 @@
 // Has each process check its new `--extra-args` before they are applied, so that a mistyped flag restarts nothing.
 import { AppError } from "@keelson/base";
-import { flagObjection } from "@keelson/components/internal";
+import { flagObjection } from "@keelson/components";
 import type { ProcessSpec } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
 import { valueOfFlag } from "../flag-files/file-flags.ts";

@@ -181,7 +181,7 @@ async function orElse<T>(otherwise: NoInfer<T>, call: () => Promise<T>): Promise
 }
 
 /** Adds to a timeout which processes are not ready, before a rollback stops them. */
-export async function explaining(files: MachineFiles, wait: Promise<void>): Promise<void> {
+async function explaining(files: MachineFiles, wait: Promise<void>): Promise<void> {
   try {
     await wait;
   } catch (error) {

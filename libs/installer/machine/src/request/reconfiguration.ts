@@ -1,7 +1,6 @@
 // `keelson reconfigure`: the settings that can change after `init`, and how its flags are applied to them.
 import { AppError } from "@keelson/base";
-import { readExtraArgs, type SplitArgs } from "@keelson/components";
-import { changedExtraArgs } from "@keelson/components/internal";
+import { changedExtraArgs, readExtraArgs, type SplitArgs } from "@keelson/components";
 import { disableFlag } from "@keelson/components/disable";
 import { changedHistory, historyFlagNames, historyFlags } from "@keelson/components/history";
 import type { FlagSpec, FlagValues } from "@keelson/process";

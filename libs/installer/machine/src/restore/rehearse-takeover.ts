@@ -1,7 +1,6 @@
 // `keelson takeover --dry-run`: plans a takeover as if the control planes were lost, runs its checks, and changes nothing.
 import { AppError } from "@keelson/base";
-import { type MachineSettings, withoutOperation } from "@keelson/lifecycle";
-import { isSuperseded, obstacleToTakingOver } from "@keelson/lifecycle/internal";
+import { isSuperseded, type MachineSettings, obstacleToTakingOver, withoutOperation } from "@keelson/lifecycle";
 import type { MachineFiles } from "../files.ts";
 import { isIgnored } from "../host/preflight.ts";
 import { checkExtraArgs } from "../lifecycle/check-extra-args.ts";

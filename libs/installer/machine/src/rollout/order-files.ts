@@ -15,7 +15,7 @@ const receivedFolder = ({ layout }: MachineFiles): string => layout.data("receiv
 const journalsFolder = ({ layout }: MachineFiles): string => layout.data("replaced-files");
 
 /** Returns the order's files that this machine does not have as it should. */
-export function outdatedFiles({ change }: Order): readonly FileDigest[] {
+function outdatedFiles({ change }: Order): readonly FileDigest[] {
   return (change.kind === "reconfigure" ? (change.files ?? []) : []).filter(({ path, digest, mayDiffer }) => {
     const present = digestOnDisk(path);
     return mayDiffer ? present === "" : present !== digest;

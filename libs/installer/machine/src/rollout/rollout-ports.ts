@@ -4,8 +4,15 @@ import { createReadStream } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Node, resources } from "@keelson/api";
 import { AppError, must } from "@keelson/base";
-import type { ClusterStep, ListedMachine, Member, Order, RolloutPorts, Target } from "@keelson/lifecycle";
-import { lockLost } from "@keelson/lifecycle/internal";
+import {
+  type ClusterStep,
+  type ListedMachine,
+  lockLost,
+  type Member,
+  type Order,
+  type RolloutPorts,
+  type Target,
+} from "@keelson/lifecycle";
 import { bundleOf } from "@keelson/pki";
 import { etcdserverpb } from "@keelson/wire";
 import { apiAt, refused, retrying } from "../api/api-access.ts";

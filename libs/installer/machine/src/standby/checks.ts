@@ -22,7 +22,7 @@ export type StandbyCheck = {
 
 const runRolloutAgain = "On a control plane, run the keelson reconfigure --all again that this standby has missed.";
 
-export function passed(name: CheckName, message: string): StandbyCheck {
+function passed(name: CheckName, message: string): StandbyCheck {
   return { name, result: "passed", message };
 }
 

@@ -4,8 +4,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, must, text, utf8 } from "@keelson/base";
 import { etcdErrors } from "@keelson/etcd";
-import type { LockAttempt } from "@keelson/lifecycle";
-import { lockLost } from "@keelson/lifecycle/internal";
+import { type LockAttempt, lockLost } from "@keelson/lifecycle";
 import { type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
 import { Deadline } from "@keelson/supervisor";
 import { etcdserverpb } from "@keelson/wire";

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, messageOf } from "@keelson/base";
 import type { Member, StoreStep } from "@keelson/lifecycle";
 import { type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
-import { isReplica } from "@keelson/replication/internal";
+import { isReplica } from "@keelson/replication";
 import { replacesMetadata } from "@keelson/service-store/member";
 import { accepts, Deadline } from "@keelson/supervisor";
 import { etcdserverpb, storepb } from "@keelson/wire";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { AppError } from "@keelson/base";
 import { type RpcChannel, RpcError, rpcStatus, type TlsMaterial } from "@keelson/ports";
-import { isReplica } from "@keelson/replication/internal";
+import { isReplica } from "@keelson/replication";
 import { accepts } from "@keelson/supervisor";
 import { etcdserverpb } from "@keelson/wire";
 import type { MachineFiles } from "../files.ts";

@@ -16,7 +16,7 @@ import {
 import { join } from "node:path";
 
 /** Of one file; a process that logs has up to `1 + olderFiles` of them. */
-export const logBytesMax = 10 * 1024 * 1024;
+const logBytesMax = 10 * 1024 * 1024;
 export const olderFiles = 3;
 const checkEveryMs = 10_000;
 

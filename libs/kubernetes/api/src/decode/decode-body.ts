@@ -36,7 +36,7 @@ export type Decoded =
   | { readonly ok: false; readonly status: FailureStatus; readonly mismatch?: string };
 
 /** Media types a body may have. */
-export const bodyMediaTypes: readonly string[] = [
+const bodyMediaTypes: readonly string[] = [
   "application/json",
   "application/yaml",
   "application/vnd.kubernetes.protobuf",

@@ -30,7 +30,7 @@ function describe(value: unknown, type: ValueType): string {
 }
 
 /** `core.v1.PodSpec` → `v1.PodSpec`, `[]string`, `map[string]string`, `int32`: type names as Go prints them. */
-export function goTypeName(type: ValueType): string {
+function goTypeName(type: ValueType): string {
   switch (type.of) {
     case "list":
       return `[]${goTypeName(type.item)}`;

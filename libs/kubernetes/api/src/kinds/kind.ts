@@ -42,8 +42,6 @@ export type Kind = {
   readonly keyPrefix: string;
   /** Overrides the built-in strategy of the kind. */
   readonly strategy?: AnyStrategy | undefined;
-  /** @deprecated Use `strategy`. */
-  readonly page?: AnyStrategy | undefined;
   /** Set for custom resources. */
   readonly custom?: CustomKind | undefined;
 };

@@ -6,7 +6,7 @@ import { type Definition, type FieldSchema, findDefinition, type ValueType } fro
 import { keyElement, type Part, type PartKind, type Parts, type SchemaPosition, unknownPosition } from "./position.ts";
 import { partsOfList, partsOfObject, positionOfCustom } from "./schema-parts.ts";
 
-export type { Part, PartKind, Parts, SchemaPosition } from "./position.ts";
+export type { Part, SchemaPosition } from "./position.ts";
 
 /** The schema position of a whole object. */
 export function positionOfObject({ definition, custom }: Pick<Kind, "definition" | "custom">): SchemaPosition {

@@ -62,11 +62,6 @@ export function withoutElements(a: FieldSet, elements: readonly string[]): Field
   return { self: a.self, children };
 }
 
-export function equalFields(a: FieldSet, b: FieldSet): boolean {
-  if (a.self !== b.self || a.children.size !== b.children.size) return false;
-  return [...a.children].every(([element, child]) => equalFields(child, b.children.get(element) ?? emptyFieldSet));
-}
-
 /** Every path of the set in readable form: `.spec.template.spec.containers[name="c"].image`. */
 export function pathsOfFields(set: FieldSet, prefix = ""): string[] {
   const own = set.self && prefix !== "" ? [prefix] : [];

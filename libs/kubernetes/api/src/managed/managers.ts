@@ -24,7 +24,7 @@ export type Manager = {
 };
 
 /** Maximum number of Update managers; beyond it the oldest are merged into one. */
-export const updateManagersMax = 10;
+const updateManagersMax = 10;
 const mergedManagerName = "ancient-changes";
 
 export function readManagers(entries: readonly ManagedFieldsEntry[] | undefined): Manager[] {

@@ -9,18 +9,6 @@ export type KubeObject = {
   readonly [field: string]: unknown;
 };
 
-/** A list response; `metadata.resourceVersion` is the revision it was read at. */
-export type KubeList = {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly metadata: {
-    readonly resourceVersion?: string | undefined;
-    readonly continue?: string | undefined;
-    readonly remainingItemCount?: number | undefined;
-  };
-  readonly items: readonly KubeObject[];
-};
-
 export type GroupVersion = { readonly group: string; readonly version: string };
 export type GroupVersionKind = GroupVersion & { readonly kind: string };
 export type GroupVersionResource = GroupVersion & { readonly resource: string };

@@ -18,7 +18,7 @@ export type ParsedSelector =
   | { readonly ok: false; readonly message: string };
 
 export const everything: Selector = { requirements: [], nothing: false };
-export const nothing: Selector = { requirements: [], nothing: true };
+const nothing: Selector = { requirements: [], nothing: true };
 
 type Labels = Readonly<Record<string, string>> | undefined;
 

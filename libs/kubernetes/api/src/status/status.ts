@@ -246,12 +246,6 @@ export function timeout(message: string, retryAfterSeconds = 0): FailureStatus {
   return failure(504, "Timeout", `Timeout: ${message}`, retryAfterSeconds === 0 ? {} : { retryAfterSeconds });
 }
 
-/** The server could not do `operation` in time; the client should retry. */
-export function serverTimeout(resource: ResourceName, operation: string, retryAfterSeconds: number): FailureStatus {
-  const text = `The ${operation} operation against ${qualifiedResource(resource)} could not be completed at this time, please try again.`;
-  return failure(500, "ServerTimeout", text, about(resource, "", { retryAfterSeconds }));
-}
-
 export function serviceUnavailable(message: string): FailureStatus {
   return failure(503, "ServiceUnavailable", message);
 }

@@ -27,7 +27,7 @@ export function strategyOf(kind: Kind): KindStrategy {
   const known = built.get(kind);
   if (known !== undefined) return known;
   const declared = kind.definition === undefined ? customStrategy : builtinStrategies[kind.definition];
-  const strategy = buildStrategy(kind, kind.strategy ?? kind.page ?? declared ?? plainStrategy);
+  const strategy = buildStrategy(kind, kind.strategy ?? declared ?? plainStrategy);
   built.set(kind, strategy);
   return strategy;
 }

@@ -53,8 +53,6 @@ export type StrategySpec<T extends KubeObject> = {
   readonly hasStatusApart?: boolean | undefined;
   /** The metadata that the status subresource cannot change. Default: none; for custom resources, all of it. */
   readonly statusKeeps?: readonly ClientMetadata[] | undefined;
-  /** @deprecated The status subresource changes labels unless `statusKeeps` lists them. */
-  readonly statusMayChangeLabels?: boolean | undefined;
 };
 
 /** Where the deletion of a kind differs from the usual. */

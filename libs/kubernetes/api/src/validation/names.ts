@@ -20,7 +20,7 @@ function tooLong(limit: number, unit = "characters"): string {
   return `must be no more than ${limit} ${unit}`;
 }
 
-export function mustMatch(text: string, pattern: string, ...examples: readonly string[]): string {
+function mustMatch(text: string, pattern: string, ...examples: readonly string[]): string {
   const shown = examples.map((example) => `'${example}'`).join(",  or ");
   return `${text} (e.g. ${shown}, regex used for validation is '${pattern}')`;
 }

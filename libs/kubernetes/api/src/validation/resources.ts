@@ -68,7 +68,7 @@ export function validateNonNegativeQuantity(amount: string | undefined, problems
   if (amount?.startsWith("-") === true) problems.invalid(amount, "must be greater than or equal to 0");
 }
 
-export function isFractional(amount: string): boolean {
+function isFractional(amount: string): boolean {
   const quantity = quantityOf(amount);
   return quantity.nanos % 1_000_000_000n !== 0n && quantityMilliValue(quantity) % 1000 !== 0;
 }

@@ -2,7 +2,7 @@
 import type { ObjectLike } from "../plan/resource-type.ts";
 
 /** Annotations of a StorageClass and of an IngressClass that is the default of its kind. */
-export const defaultClassAnnotations = {
+const defaultClassAnnotations = {
   storage: ["storageclass.kubernetes.io/is-default-class", "storageclass.beta.kubernetes.io/is-default-class"],
   ingress: ["ingressclass.kubernetes.io/is-default-class"],
 } as const;

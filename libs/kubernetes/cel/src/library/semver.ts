@@ -5,7 +5,7 @@ import { global, member, type Overload, scans } from "./overload.ts";
 
 const type = "kubernetes.Semver";
 
-export class Version extends Opaque {
+class Version extends Opaque {
   readonly typeName = type;
   readonly numbers: readonly bigint[];
   readonly prerelease: readonly string[];

@@ -1,6 +1,5 @@
 // A kubeconfig whose credentials, inline or in referenced files, are reloaded while the process runs.
-import { AppError } from "@keelson/base";
-import { memoizedOnFiles } from "@keelson/base/internal";
+import { AppError, memoizedOnFiles } from "@keelson/base";
 import type { ProxyChoice, Secrets } from "@keelson/ports";
 import { LiveFiles, type TlsWatchOptions, watchCertificates } from "@keelson/process";
 import { type ClientConfig, loadKubeconfig, type ReadFile } from "./kubeconfig.ts";

@@ -1,7 +1,6 @@
 // Flags of leader-elected services: upstream's leader election flags, plus those of the event log.
 import { formatDuration } from "@keelson/base";
-import type { FlagSpec, FlagValues } from "@keelson/process";
-import { type EventLogAccess, eventLogAccessOf, eventLogFlags } from "@keelson/process/internal";
+import { type EventLogAccess, eventLogAccessOf, eventLogFlags, type FlagSpec, type FlagValues } from "@keelson/process";
 import { clientFlags, parseClientFlags } from "../client/client-flags.ts";
 import { defaultLeadershipTerms, type LeadershipOptions } from "./contract.ts";
 

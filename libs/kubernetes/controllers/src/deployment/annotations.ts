@@ -4,9 +4,9 @@ import { revisionHistoryBytesMax } from "../limits.ts";
 import { maxSurge } from "./rollout-limits.ts";
 
 export const revisionAnnotation = "deployment.kubernetes.io/revision";
-export const revisionHistoryAnnotation = "deployment.kubernetes.io/revision-history";
-export const desiredAnnotation = "deployment.kubernetes.io/desired-replicas";
-export const maxAnnotation = "deployment.kubernetes.io/max-replicas";
+const revisionHistoryAnnotation = "deployment.kubernetes.io/revision-history";
+const desiredAnnotation = "deployment.kubernetes.io/desired-replicas";
+const maxAnnotation = "deployment.kubernetes.io/max-replicas";
 export const templateHashLabel = "pod-template-hash";
 
 /** Not copied from a Deployment to its ReplicaSets. */
@@ -26,7 +26,7 @@ export function revisionOf(object: { readonly metadata: { readonly annotations?:
   return readRevision(object.metadata.annotations?.[revisionAnnotation]);
 }
 
-export function readRevision(text: string | undefined): bigint {
+function readRevision(text: string | undefined): bigint {
   const value = /^[+-]?\d{1,19}$/.test(text ?? "") ? BigInt((text as string).replace("+", "")) : 0n;
   return BigInt.asIntN(64, value) === value ? value : 0n;
 }

@@ -41,10 +41,7 @@ export function withCondition(
   ];
 }
 
-export function withoutCondition(
-  conditions: readonly DeploymentCondition[],
-  type: string,
-): readonly DeploymentCondition[] {
+function withoutCondition(conditions: readonly DeploymentCondition[], type: string): readonly DeploymentCondition[] {
   return conditions.filter((condition) => condition.type !== type);
 }
 

@@ -48,7 +48,7 @@ export const disruptionController: ControllerSpec = {
 };
 
 /** Reconciles one PodDisruptionBudget. */
-export function planBudget(view: ObjectView, key: ObjectKey, { nowMs, answers }: PlanContext): Plan {
+function planBudget(view: ObjectView, key: ObjectKey, { nowMs, answers }: PlanContext): Plan {
   const budget = view.get(type, key);
   if (budget?.spec === undefined) return idlePlan();
   const pods = candidatePods(view, budget, budget.spec.selector?.matchLabels).filter((pod) => covers(budget, pod));

@@ -48,7 +48,7 @@ export const endpointSliceMirroringController: ControllerSpec = {
 };
 
 /** Reconciles one Endpoints object. */
-export function planMirrors(view: ObjectView, key: string, context: PlanContext): Plan {
+function planMirrors(view: ObjectView, key: string, context: PlanContext): Plan {
   const endpoints = view.get(resources.endpoints, key);
   const service = view.get(resources.services, key);
   const isWanted =

@@ -36,7 +36,7 @@ export const ttlAfterFinishedController: ControllerSpec = {
 };
 
 /** Deletes one Job if its TTL has expired. */
-export function planExpiry(view: ObjectView, key: string, { nowMs }: PlanContext): Plan {
+function planExpiry(view: ObjectView, key: string, { nowMs }: PlanContext): Plan {
   const job = view.get(resources.jobs, key);
   const ttl = job?.spec?.ttlSecondsAfterFinished;
   const end = job?.status?.conditions?.find(

@@ -78,7 +78,7 @@ function isOutOfService({ spec, status }: Node): boolean {
 }
 
 /** Reconciles one Pod. */
-export function planPodGarbage(view: ObjectView, key: string, context: PlanContext): Plan {
+function planPodGarbage(view: ObjectView, key: string, context: PlanContext): Plan {
   const pod = view.get(resources.pods, key);
   if (pod === undefined || !hasNoKubelet(view, pod)) return idlePlan();
   // Only finalizers hold it.

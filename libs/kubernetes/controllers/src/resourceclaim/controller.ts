@@ -2,6 +2,7 @@
 import {
   changed,
   type ControllerSpec,
+  hasResourceClaims,
   keyOf,
   type Pod,
   resourceClaimsOf,
@@ -9,7 +10,6 @@ import {
   trigger,
   viewIndex,
 } from "@keelson/api";
-import { hasResourceClaims } from "@keelson/api/internal";
 import { planPodClaims } from "./pod-claims.ts";
 import { isDone, planRelease } from "./release.ts";
 

@@ -3,8 +3,9 @@
 import {
   changed,
   type ControllerSpec,
-  deviceTaints,
   type DeviceRequestAllocationResult,
+  deviceTaints,
+  hasResourceClaims,
   idlePlan,
   jsonEqual,
   keyOf,
@@ -13,15 +14,14 @@ import {
   type Plan,
   type PlanContext,
   poolKey,
-  type ResourceResourceClaim as ResourceClaim,
   resourceClaimsOf,
+  type ResourceResourceClaim as ResourceClaim,
   resources,
   type Taint,
   trigger,
   viewIndex,
 } from "@keelson/api";
 import { compareInt64 } from "../shared/int64.ts";
-import { hasResourceClaims } from "@keelson/api/internal";
 import { eventAbout } from "../shared/events.ts";
 import { isActive } from "../shared/pods.ts";
 import { disruption, evictionTime } from "../tainteviction/controller.ts";

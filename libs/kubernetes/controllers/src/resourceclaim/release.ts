@@ -5,6 +5,7 @@ import {
   claimFinalizer,
   controllerOf,
   idlePlan,
+  isExtendedResourceClaim,
   type ObjectKey,
   type ObjectView,
   type Plan,
@@ -13,7 +14,6 @@ import {
   type ResourceResourceClaim as ResourceClaim,
   resources,
 } from "@keelson/api";
-import { isExtendedResourceClaim } from "@keelson/api/internal";
 import { isFinished, isTerminating } from "../shared/pods.ts";
 import { deleteVersion } from "../shared/update.ts";
 import { podClaimAnnotation } from "./pod-claims.ts";

@@ -22,7 +22,7 @@ export function suffixedName(base: string, suffix: string, lengthMax: number): s
 }
 
 /** Maps each character of `text` into the safe alphabet. */
-export function safeEncode(text: string): string {
+function safeEncode(text: string): string {
   let out = "";
   for (const byte of utf8(text)) out += alphabet.charAt(byte % alphabet.length);
   return out;

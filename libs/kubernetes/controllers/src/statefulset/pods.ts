@@ -26,7 +26,7 @@ export function ordinalOf(set: StatefulSet, pod: Pod): number | undefined {
   return /^(0|[1-9]\d*)$/.test(digits) ? Number(digits) : undefined;
 }
 
-export function nameAt(set: StatefulSet, ordinal: number): string {
+function nameAt(set: StatefulSet, ordinal: number): string {
   return `${set.metadata.name ?? ""}-${ordinal}`;
 }
 

@@ -57,7 +57,7 @@ function nodeOf(view: ObjectView, { spec }: Pod): Node | undefined {
 }
 
 /** Reconciles one Pod. */
-export function planEviction(
+function planEviction(
   view: ObjectView,
   key: string,
   context: PlanContext,

@@ -1,7 +1,7 @@
 // The scheduler cache: nodes and their pods as the API reports them, plus assumed pods, whose binding is still in
 // flight. Invariant: a pod is counted on at most one node, and the API's state replaces an assumption.
 import { keyOf, type Labels, type Node, type ObjectKey, type Pod } from "@keelson/api";
-import { LruCache } from "@keelson/base/internal";
+import { LruCache } from "@keelson/base";
 import { countsMax, groupsMax, podClassesMax, topologiesMax } from "../limits.ts";
 import type { PodClass } from "../pod-class.ts";
 import type { DeclaredTerm } from "./affinity-terms.ts";

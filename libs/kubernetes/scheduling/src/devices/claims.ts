@@ -3,13 +3,13 @@
 import {
   type AllocationResult,
   type ContainerExtendedResourceRequest,
+  hasResourceClaims,
   isReservedFor,
   keyOf,
   type Node,
-  type ResourceResourceClaim as ResourceClaim,
   resourceClaimsOf,
+  type ResourceResourceClaim as ResourceClaim,
 } from "@keelson/api";
-import { hasResourceClaims } from "@keelson/api/internal";
 import type { PodInfo } from "../cluster/pod-info.ts";
 import { type FilterPlugin, reject, type Rejection, type ScorePlugin } from "../framework.ts";
 import { abandonedSearchesMax, alternativesMax, claimConsumersMax } from "../limits.ts";

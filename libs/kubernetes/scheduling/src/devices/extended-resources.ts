@@ -5,10 +5,10 @@ import {
   type ContainerExtendedResourceRequest,
   type DeviceClass,
   type DeviceRequest,
+  extendedClaimAnnotation,
   type Node,
   type ResourceResourceClaim as ResourceClaim,
 } from "@keelson/api";
-import { extendedClaimAnnotation } from "@keelson/api/internal";
 import { fnv32Text } from "@keelson/base";
 import { amountsOf } from "../cluster/amounts.ts";
 import type { DeviceSupply, PodInfo, PodNeeds } from "../cluster/pod-info.ts";

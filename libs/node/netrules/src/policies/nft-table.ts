@@ -16,7 +16,7 @@ export type NftTable = {
   readonly chains: ReadonlyMap<string, NftChain>;
 };
 
-export const emptyTable: NftTable = { sets: new Map(), elements: new Map(), chains: new Map() };
+const emptyTable: NftTable = { sets: new Map(), elements: new Map(), chains: new Map() };
 
 /** Commands that replace the table of this name (`ip keelson-pods`) with `wanted`, whatever it holds. */
 export function replaceTable(name: string, wanted: NftTable): string {

@@ -14,7 +14,7 @@ export type IptablesTables = {
   readonly filter: IptablesChains;
 };
 
-export const iptablesPrefix = "KEELSON-";
+const iptablesPrefix = "KEELSON-";
 
 /** Whether `iptablesOf` can produce this chain. The prefix does not decide that: the agent has a chain with it too. */
 export function isServiceChain(name: string): boolean {

@@ -4,7 +4,7 @@ import { parseQuantity, quantityMilliValue, quantityValue } from "@keelson/api";
 import type { Reservation } from "../resources/reservations.ts";
 import type { NodeUsage } from "../stats/usage.ts";
 
-export const pressureSignals = [
+const pressureSignals = [
   "memory.available",
   "nodefs.available",
   "nodefs.inodesFree",

@@ -32,7 +32,7 @@ export type CgroupFile = {
   readonly isOptional?: boolean;
 };
 
-export const cpuSharesMin = 2;
+const cpuSharesMin = 2;
 const sharesOfOneCpu = 1024;
 export const cpuPeriodUs = 100_000;
 /** The kernel's minimum. */

@@ -182,7 +182,7 @@ function credentialFile({ pod, source }: VolumeFilesInput, content: string): Vol
 }
 
 /** The UID that all containers run as; undefined if any is unset or they differ. */
-export function commonUser({ spec }: Pod): number | undefined {
+function commonUser({ spec }: Pod): number | undefined {
   const users = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].map(
     ({ securityContext }) => securityContext?.runAsUser ?? spec?.securityContext?.runAsUser,
   );

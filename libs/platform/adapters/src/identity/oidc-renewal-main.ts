@@ -11,7 +11,7 @@ import { readTextFile } from "../node/text-file.ts";
 type Fields = Readonly<Record<string, string | undefined>>;
 
 /** The value of KEELSON_OIDC. `config` is the provider's as the command read it, and `user` the name of its entry. */
-export type OidcRenewalRequest = { readonly path: string; readonly config: Fields; readonly user?: string };
+type OidcRenewalRequest = { readonly path: string; readonly config: Fields; readonly user?: string };
 
 type Kubeconfig = {
   readonly users?: readonly {

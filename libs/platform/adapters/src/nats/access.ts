@@ -3,7 +3,7 @@
 import { createSecureContext } from "node:tls";
 import { AppError, messageOf } from "@keelson/base";
 import type { Telemetry } from "@keelson/ports";
-import type { NatsAccess } from "@keelson/process/internal";
+import type { NatsAccess } from "@keelson/process";
 import type { NatsCredentials, NatsOptions } from "./connection-options.ts";
 import { natsUserKeyOf } from "./nkey.ts";
 import { parseServerUrl } from "./server-url.ts";

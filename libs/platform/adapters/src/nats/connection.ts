@@ -13,7 +13,7 @@ import { LinkProblems } from "./link-problems.ts";
 import { parseServerUrl, type ServerUrl } from "./server-url.ts";
 import { UnconfirmedBytes } from "./unconfirmed-bytes.ts";
 
-export type { NatsCredentials, NatsOptions } from "./connection-options.ts";
+export type { NatsOptions } from "./connection-options.ts";
 
 interface Wanted {
   readonly subject: string;

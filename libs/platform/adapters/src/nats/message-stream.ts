@@ -2,7 +2,7 @@
 // changes or deletes one.
 import { AppError } from "@keelson/base";
 import type { Logger, MessageStream, Scope, StreamExtent, StreamMessage } from "@keelson/ports";
-import type { NatsAccess } from "@keelson/process/internal";
+import type { NatsAccess } from "@keelson/process";
 import { headers as createHeaders } from "nats";
 import { type AccessWorld, natsOptionsOf } from "./access.ts";
 import { NatsLink, type NatsOptions } from "./connection.ts";

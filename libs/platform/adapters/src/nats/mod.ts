@@ -1,5 +1,4 @@
 // NATS: the event bus and the log stores.
-export type { NatsCredentials, NatsOptions } from "./connection.ts";
 export { createNatsEventBus } from "./event-bus.ts";
 export { openEventBus } from "./open-event-bus.ts";
 export { openLogStores } from "./log-store.ts";

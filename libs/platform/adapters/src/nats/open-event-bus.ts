@@ -1,7 +1,7 @@
 // The event bus as the flags of a service describe it.
 import { AppError } from "@keelson/base";
 import type { EventBus } from "@keelson/ports";
-import type { EventLogAccess } from "@keelson/process/internal";
+import type { EventLogAccess } from "@keelson/process";
 import { type AccessWorld, natsOptionsOf } from "./access.ts";
 import { createNatsEventBus } from "./event-bus.ts";
 

@@ -5,8 +5,7 @@ import { createHash, timingSafeEqual } from "node:crypto";
 import type { ServerResponse } from "node:http";
 import { AppError, messageOf } from "@keelson/base";
 import type { Telemetry } from "@keelson/ports";
-import { healthCheckMetrics } from "@keelson/process";
-import { isLoopbackClient, type ZPages } from "@keelson/process/internal";
+import { healthCheckMetrics, isLoopbackClient, type ZPages } from "@keelson/process";
 import { keepAliveTimeoutMs } from "../http/limits.ts";
 import { createServer } from "../http/node-http.ts";
 

@@ -3,14 +3,19 @@
 import { flushCompileCache } from "node:module";
 import { AppError, AssertionFailure, messageOf, productVersion as version, toHex } from "@keelson/base";
 import type { Clock, Disk, Entropy, Lifeline, LogLevel, OwnedScope } from "@keelson/ports";
-import { createScope, flagsHelp, parseFlags, type FlagSpec, type FlagValues, type Service } from "@keelson/process";
 import {
   type ComponentDescription,
+  createScope,
   createZPages,
+  flagsHelp,
+  type FlagSpec,
   flagTexts,
-  type ZPages,
+  type FlagValues,
   monitoringAuthorization,
-} from "@keelson/process/internal";
+  parseFlags,
+  type Service,
+  type ZPages,
+} from "@keelson/process";
 import { startGcTuning } from "../memory/gc-tuning.ts";
 import { gcTuningVariable, switchGcTuning } from "../memory/v8.ts";
 import { journalPriorities } from "../telemetry/logger.ts";

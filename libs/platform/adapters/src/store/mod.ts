@@ -15,5 +15,4 @@ export { runMain } from "../node/run-main.ts";
 export { createNodeSecrets } from "../node/secrets.ts";
 export { readTextFile } from "../node/text-file.ts";
 export { createZstd } from "../node/zstd.ts";
-export * from "../deprecated.ts";
 export { withoutSyncs } from "../node/unsynced-disk.ts";

@@ -7,8 +7,7 @@
 //
 // A change to these frames needs a new `copyVersion` (log/entry-log.ts of @keelson/mvcc).
 import { crc32c, emptyBytes } from "@keelson/base";
-import type { Steps } from "@keelson/mvcc";
-import { type ArrivingBytes, decodeU32 } from "@keelson/mvcc/internal";
+import { type ArrivingBytes, decodeU32, type Steps } from "@keelson/mvcc";
 import { badDump } from "../dump-frames.ts";
 import { copyFrameBytesMax } from "../limits.ts";
 

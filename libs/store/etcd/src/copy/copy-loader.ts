@@ -6,8 +6,7 @@
 //   2. Each file is the sender's: it arrived under the stream's checksum, or has the SHA-256 that the sender stated.
 //   3. Before the copy becomes current, its generation has exactly the files that its manifest lists.
 import { AppError, assert, equalBytes, must, text } from "@keelson/base";
-import { openTables, type Steps } from "@keelson/mvcc";
-import { ArrivingBytes, FileCopy, listedFileBytes } from "@keelson/mvcc/internal";
+import { ArrivingBytes, FileCopy, listedFileBytes, openTables, type Steps } from "@keelson/mvcc";
 import type { OrderedStorage, OrderedTable, Sha256, StorageFiles } from "@keelson/ports";
 import { ByteReader, storepb } from "@keelson/wire";
 import type { StateLoader } from "../contract.ts";

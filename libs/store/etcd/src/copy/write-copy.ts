@@ -2,7 +2,7 @@
 // tables travel as rows, so nothing in the database's free pages does. They go first, because their snapshot makes the
 // database grow, while a held file only stays.
 import { utf8 } from "@keelson/base";
-import { FileCopy, type FilesToCopy, GrowingBytes } from "@keelson/mvcc/internal";
+import { FileCopy, type FilesToCopy, GrowingBytes } from "@keelson/mvcc";
 import type { Sha256, TableEntry, TablesSnapshot } from "@keelson/ports";
 import { storepb } from "@keelson/wire";
 import { copyPieceBytes, copyRowsBytes } from "../limits.ts";

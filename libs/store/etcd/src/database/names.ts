@@ -1,8 +1,7 @@
 // The names in etcd's database: its buckets, the keys of `meta` and `auth`, and the row keys of the `key` bucket.
 import { assert } from "@keelson/base";
 import { damaged } from "@keelson/bolt";
-import { decodeU64 } from "@keelson/mvcc";
-import { writeNumber } from "@keelson/mvcc/internal";
+import { decodeU64, writeNumber } from "@keelson/mvcc";
 
 export const bucketNames = {
   alarm: "alarm",

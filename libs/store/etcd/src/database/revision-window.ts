@@ -1,8 +1,7 @@
 // Sorts keys by mod revision in bounded memory, while they are read in key order. Each pass collects as many keys with
 // the lowest revisions as fit, and the next pass continues after them. A million keys take a single pass.
 import { compareBytes } from "@keelson/base";
-import type { StepMeter, Steps } from "@keelson/mvcc";
-import { KeySorter } from "@keelson/mvcc/internal";
+import { KeySorter, type StepMeter, type Steps } from "@keelson/mvcc";
 import { windowKeyBytes, windowRows } from "../limits.ts";
 
 export type KeyAtRevision = { readonly revision: number; readonly key: Uint8Array };

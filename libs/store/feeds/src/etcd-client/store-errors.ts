@@ -4,7 +4,7 @@ import { RpcError, rpcStatus } from "@keelson/ports";
 
 /** etcd's errors for compacted and future revisions, which differ only in their text on the wire. */
 export const compactedText = "etcdserver: mvcc: required revision has been compacted";
-export const futureRevisionText = "etcdserver: mvcc: required revision is a future revision";
+const futureRevisionText = "etcdserver: mvcc: required revision is a future revision";
 export const learnerText = "etcdserver: rpc not supported for learner";
 
 /** The errors that only their text tells apart. Another attempt would get the same one. */

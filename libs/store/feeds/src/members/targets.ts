@@ -58,7 +58,7 @@ async function recordedUrls(
   throw new AppError("net.unknown-name", `no endpoints of a store: ${problems.join("; ")}`, { retryable: true });
 }
 
-export function authorityOf({ host, port }: Pick<ServiceRecord, "host" | "port">): string {
+function authorityOf({ host, port }: Pick<ServiceRecord, "host" | "port">): string {
   return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 

@@ -37,7 +37,7 @@ export function* pagedRunsBetween(log: SegmentSource, from: number, to: number):
 }
 
 /** The readable revisions `from` to `to`. Iteration may continue across later writes. */
-export function* plainRunsBetween(log: SegmentSource, from: number, to: number): Generator<PlainRun, void> {
+function* plainRunsBetween(log: SegmentSource, from: number, to: number): Generator<PlainRun, void> {
   for (let next = from; next <= to;) {
     const [segment] = storedSegmentsBetween(log, next, to);
     if (segment === undefined) return;
@@ -62,7 +62,7 @@ function firstRun(log: SegmentSource, records: readonly Uint8Array[]): PlainRun 
 }
 
 /** The length of a revision's plain record. It reads no values. */
-export function* plainLength(revision: StoredRevision, stepSize: StepSize): Steps<number> {
+function* plainLength(revision: StoredRevision, stepSize: StepSize): Steps<number> {
   const meter = new StepMeter(stepSize);
   const withLength = (kv: Uint8Array): number => lengthOfVarint(wholeLengthOf(kv)) + wholeLengthOf(kv);
   let length = recordHeadBytes + revision.trailer.length;
@@ -74,11 +74,7 @@ export function* plainLength(revision: StoredRevision, stepSize: StepSize): Step
 }
 
 /** A revision's plain record of that length, in one piece for each step. */
-export function* plainPieces(
-  revision: StoredRevision,
-  length: number,
-  stepSize: StepSize,
-): Generator<Uint8Array, void> {
+function* plainPieces(revision: StoredRevision, length: number, stepSize: StepSize): Generator<Uint8Array, void> {
   const meter = new StepMeter(stepSize);
   let piece = new GrowingBytes();
   piece.append(revision.record.subarray(0, recordHeadBytes));

@@ -17,7 +17,7 @@ export type Entries = ReadonlyMap<string, Entry>;
 /** An object of the setup has only the fields that changed since, so that runs on different clusters compare equal. */
 export type Snapshot = ReadonlyMap<string, Entry & { readonly isOfSetup: boolean }>;
 
-export const removedField = "<removed>";
+const removedField = "<removed>";
 
 const uidOrAddress = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|(?<![\d.])\d{1,3}(?:\.\d{1,3}){3}(?!\.?\d)/g;
 

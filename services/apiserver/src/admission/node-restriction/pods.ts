@@ -1,7 +1,15 @@
 // What a node may do to pods: create mirror pods that reference no API objects, and update the status of, evict and
 // delete its own pods.
-import { childAt, jsonEqual, type KubeObject, mirrorAnnotation, notFound, objectsAt, stringAt } from "@keelson/api";
-import { referencedResource } from "@keelson/api/internal";
+import {
+  childAt,
+  jsonEqual,
+  type KubeObject,
+  mirrorAnnotation,
+  notFound,
+  objectsAt,
+  referencedResource,
+  stringAt,
+} from "@keelson/api";
 import type { AdmissionRequest } from "../admission.ts";
 import type { CheckContext, Verdict } from "./check.ts";
 

@@ -6,7 +6,7 @@ import type { Output } from "../../history/output.ts";
 import { printLimits } from "../../history/recording-limits.ts";
 import { printChange, printChanges } from "../../history/render.ts";
 
-export const allFlag = {
+const allFlag = {
   all: { kind: "bool", default: false, help: "also show changes that only update counts and conditions" },
 } as const;
 

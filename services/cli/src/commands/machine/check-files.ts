@@ -2,8 +2,15 @@
 // them, and that the API server can still read every stored object. One that cannot becomes ready all the same, so the
 // health checks of a restart would not notice.
 import { AppError, messageOf } from "@keelson/base";
-import { encryptionFlag, type FlagFile, type MachineFiles } from "@keelson/machine";
-import { checkStoredObjects, flagFileProblems, keyringTextOf, storedObjects } from "@keelson/machine/internal";
+import {
+  checkStoredObjects,
+  encryptionFlag,
+  type FlagFile,
+  flagFileProblems,
+  keyringTextOf,
+  type MachineFiles,
+  storedObjects,
+} from "@keelson/machine";
 import { RpcError } from "@keelson/ports";
 import { askControl, type ClusterReport } from "@keelson/supervisor";
 import { withStore } from "../../store-access.ts";

@@ -15,7 +15,7 @@ import {
   runMachine,
   type RunningMachine,
 } from "@keelson/machine";
-import { defaultBackupDirectory } from "@keelson/machine/backup/internal";
+import { defaultBackupDirectory } from "@keelson/machine/backup";
 import { flagsHelp, type FlagSpec, type FlagValues, parseFlags } from "@keelson/process";
 import type { Command, CommandContext } from "../../command.ts";
 import { type Confirmation, requireConfirmation } from "../../history/confirm.ts";

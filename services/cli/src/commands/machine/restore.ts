@@ -6,7 +6,7 @@ import { openLmdbStorage } from "@keelson/adapters/lmdb";
 import { lastWrittenMs } from "@keelson/adapters/node";
 import { backupSourceFlags, type FetchedSource } from "@keelson/backup";
 import { AppError } from "@keelson/base";
-import { clockWaitMs, recoveryRevision } from "@keelson/etcd/internal";
+import { clockWaitMs, recoveryRevision } from "@keelson/etcd";
 import {
   type BackupOrigin,
   findSettings,
@@ -22,7 +22,7 @@ import {
   withExtraArgs,
 } from "@keelson/machine";
 import { flagsHelp, type FlagSpec, type FlagValues, parseFlags } from "@keelson/process";
-import { openState, recoveryRevisionBump } from "@keelson/service-store/internal";
+import { openState, recoveryRevisionBump } from "@keelson/service-store";
 import { layoutOf, usualDataDir } from "@keelson/supervisor";
 import type { CommandContext } from "../../command.ts";
 import { printable } from "../../history/output.ts";

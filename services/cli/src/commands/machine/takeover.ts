@@ -1,10 +1,18 @@
 // `keelson takeover`: makes a standby the cluster's only control plane, by the plan of `keelson restore`.
 import { createNodeDisk } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
-import { machineFiles, type MachineSettings, newMachineFlags, reconfigureFlags, withExtraArgs } from "@keelson/machine";
-import { type Rehearsal, rehearseTakeover, takeOver } from "@keelson/machine/internal";
+import {
+  machineFiles,
+  type MachineSettings,
+  newMachineFlags,
+  reconfigureFlags,
+  type Rehearsal,
+  rehearseTakeover,
+  takeOver,
+  withExtraArgs,
+} from "@keelson/machine";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
-import { readProgress } from "@keelson/service-store/internal";
+import { readProgress } from "@keelson/service-store";
 import type { Command } from "../../command.ts";
 import { printable } from "../../history/output.ts";
 import { withPreviousStoreEncrypted } from "../../previous-store.ts";

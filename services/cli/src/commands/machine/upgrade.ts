@@ -4,6 +4,7 @@ import { keyringFileName } from "@keelson/components/encryption";
 import { isEarlierVersion } from "@keelson/lifecycle";
 import {
   encryptionFlag,
+  keyringTextOf,
   loadSettings,
   machineFiles,
   type MachineFiles,
@@ -11,7 +12,6 @@ import {
   upgradeMachine,
   verifyPackages,
 } from "@keelson/machine";
-import { keyringTextOf } from "@keelson/machine/internal";
 import { type FlagSpec, flagsHelp } from "@keelson/process";
 import { backupAdvice } from "../../backup-advice.ts";
 import type { Command } from "../../command.ts";

@@ -2,8 +2,7 @@
 import { createNodeClock } from "@keelson/adapters/node";
 import { formatApiVersion, textAt } from "@keelson/api";
 import { discoverResources } from "@keelson/control";
-import { clientOver, type Send } from "@keelson/plan";
-import { readPath, type RenderedChart } from "@keelson/plan/internal";
+import { clientOver, readPath, type RenderedChart, type Send } from "@keelson/plan";
 import { objectsOf } from "./helm.ts";
 
 /** Returns the flags that give a chart the cluster's `.Capabilities`. */

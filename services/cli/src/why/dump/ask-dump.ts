@@ -1,10 +1,9 @@
 // The answer of `keelson why --from`. It reads files and opens no connection.
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { AppError, documentText, messageOf } from "@keelson/base";
-import type { LogRequest } from "@keelson/findings";
-import { isMissingLog, logBytesMax } from "@keelson/findings/internal";
+import { isMissingLog, logBytesMax, type LogRequest } from "@keelson/findings";
 import type { LogOptions, Question, Report } from "@keelson/history/examine";
-import { type Dump, examineDump } from "@keelson/history/internal";
+import { type Dump, examineDump } from "@keelson/history";
 import { documentsIn, splitLogs } from "./documents.ts";
 import { type DumpFile, type DumpFiles, openDump, tooLarge } from "./files.ts";
 import * as limits from "./limits.ts";

@@ -4,7 +4,7 @@ import { type FileHandle, mkdtemp, open, opendir, rm, stat } from "node:fs/promi
 import { tmpdir } from "node:os";
 import { basename, join, resolve, sep } from "node:path";
 import { AppError } from "@keelson/base";
-import { decompressed, readAt, tarMembers, type TarSource } from "@keelson/components/internal";
+import { decompressed, readAt, tarMembers, type TarSource } from "@keelson/components";
 import { dumpFilesMax } from "./limits.ts";
 import { zipMembers } from "./zip-members.ts";
 

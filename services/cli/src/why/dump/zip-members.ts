@@ -1,7 +1,7 @@
 // Lists the members of a zip file from its central directory. It reads stored and deflated members, and no ZIP64.
 import { crc32, inflateRawSync } from "node:zlib";
 import { AppError } from "@keelson/base";
-import type { TarSource } from "@keelson/components/internal";
+import type { TarSource } from "@keelson/components";
 import type { DumpFile } from "./files.ts";
 import { fileBytesMax } from "./limits.ts";
 

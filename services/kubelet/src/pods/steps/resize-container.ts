@@ -8,12 +8,12 @@ import {
   containerResized,
   currentSandbox,
   linuxResources,
-  resourcesText,
-  withAllocation,
   type PodAction,
   type ResourceAmounts,
+  resourcesText,
+  sandboxResources,
+  withAllocation,
 } from "@keelson/pods";
-import { sandboxResources } from "@keelson/pods/internal";
 import { describeFailure } from "../../cri/rpc-errors.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
 import { note } from "../pod-events.ts";

@@ -3,7 +3,7 @@
 // responses and full scans always queue per client. Used by the guard before every handler, and by handlers that read a
 // lot.
 import type { Clock, Metrics, RpcCallContext } from "@keelson/ports";
-import { Turns } from "@keelson/process/internal";
+import { Turns } from "@keelson/process";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { loopErrors, toRpcError } from "../store-errors.ts";
 import { FairLane, type LaneTicket } from "./fair-lane.ts";

@@ -4,8 +4,7 @@
 import type { RevisionRange } from "@keelson/archive";
 import { AppError } from "@keelson/base";
 import { type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
-import type { PeerChannels, RaftGroup } from "@keelson/replication";
-import { isReplica } from "@keelson/replication/internal";
+import { isReplica, type PeerChannels, type RaftGroup } from "@keelson/replication";
 import { storepb } from "@keelson/wire";
 import { askAgainMs, listTimeoutMs, readTimeoutMs } from "./limits.ts";
 import type { ArchiveParts } from "./parts.ts";

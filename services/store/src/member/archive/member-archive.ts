@@ -3,7 +3,7 @@
 import { Archive } from "@keelson/archive";
 import { AppError } from "@keelson/base";
 import type { Disk, FlushTime, Telemetry } from "@keelson/ports";
-import type { Turns } from "@keelson/process/internal";
+import type { Turns } from "@keelson/process";
 import { isNearlyFull } from "../disk-alarm.ts";
 import { CatchUp } from "./catch-up.ts";
 import { Eraser } from "./eraser.ts";

@@ -1,7 +1,6 @@
 // Reads keys at a past revision: from the database while it has that revision, and from the archive before that.
 import type { Archive, KeyRange, KeyValuePage, PastQuery } from "@keelson/archive";
-import type { PinnedRevision, StoreState } from "@keelson/etcd";
-import { stateReplaced } from "@keelson/etcd/internal";
+import { type PinnedRevision, stateReplaced, type StoreState } from "@keelson/etcd";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
 import { stepKeysMax } from "./limits.ts";
 

@@ -3,16 +3,15 @@
 import {
   batchBytesMax,
   type EncodeOptions,
+  type RevisionRange,
   segmentChunks,
+  segmentSizeMax,
   segmentSpanMs,
   streamedSegmentChunks,
-  type RevisionRange,
 } from "@keelson/archive";
-import { segmentSizeMax } from "@keelson/archive/internal";
 import { AppError, assert } from "@keelson/base";
-import { heldChunks } from "@keelson/etcd/internal";
-import type { StoredRevision } from "@keelson/mvcc";
-import { openBatch } from "@keelson/mvcc/internal";
+import { heldChunks } from "@keelson/etcd";
+import { openBatch, type StoredRevision } from "@keelson/mvcc";
 import type { FlushTime } from "@keelson/ports";
 import { diskMarginBytes } from "../disk-alarm.ts";
 import { sealCheckBytes, sealDelayMsMax, sealFreeShareMax, sealMarginShare, sealRevisionsMax } from "./limits.ts";

@@ -37,7 +37,7 @@ export const podPrinter = printer<Pod>(columns, (pod, nowMs) => {
 type Summary = { ready: number; total: number; reason: string; restarts: number; lastRestartMs: number | undefined };
 
 /** What `kubectl get pods` says about a pod: ready and total containers, status word, restarts. */
-export function summarize(pod: Pod): Readonly<Summary> {
+function summarize(pod: Pod): Readonly<Summary> {
   const phase = pod.status?.phase ?? "";
   const summary: Summary = {
     ready: 0,

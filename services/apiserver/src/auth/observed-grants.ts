@@ -3,9 +3,9 @@
 // never begin at the revision of its list. It gives away nothing that a watch, kept open, would not have delivered.
 import type { Clock } from "@keelson/ports";
 import type { Attributes, UserInfo } from "@keelson/rest";
-import type { AuthorizationMode } from "../auth/authorization-config.ts";
-import { nodeNameOf } from "../auth/node-authorizer.ts";
-import { serviceAccountOf } from "../auth/service-account-users.ts";
+import type { AuthorizationMode } from "./authorization-config.ts";
+import { nodeNameOf } from "./node-authorizer.ts";
+import { serviceAccountOf } from "./service-account-users.ts";
 import { observedGrants as limits } from "../limits.ts";
 
 /** `by` has allowed every such request from the revision `since` on. */

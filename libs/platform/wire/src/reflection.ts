@@ -1,5 +1,4 @@
-// Names that only Keelson's own packages share. No release promises them.
+// What gRPC server reflection serves. A separate entry, so that only the store loads it.
 export { etcdApi } from "./gen/etcd-descriptors.ts";
-export { ExternalJWTSigner } from "./gen/v1.ts";
 export { type FileDescriptor, storeFileDescriptors } from "./gen/file-descriptors.ts";
 export * as reflectionpb from "./gen/grpc-reflection-v1.ts";

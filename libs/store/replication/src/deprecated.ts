@@ -1,5 +1,0 @@
-// Deprecated aliases of renamed exports.
-import type { SnapshotHeader } from "./snapshot-header.ts";
-
-/** @deprecated Use `SnapshotHeader`. */
-export type Image = SnapshotHeader;
