@@ -58,24 +58,24 @@ const notGenerated: readonly (readonly [names: RegExp, reason: string])[] = [
     "they change settings, and read no Secret",
   ],
   [
-    /^(record|dashboard|relay|mcp)$/,
+    /^(record( status)?|dashboard|relay|mcp)$/,
     "they run until they are stopped; secret-marker.test.ts and mcp.test.ts search their output",
   ],
 ];
 
-/** What each command is asked about. One that is not listed runs without arguments. */
+/** What each command is asked about. One that is not listed runs without arguments. REVISION created the Secret `db`. */
 const questions: Readonly<Record<string, readonly string[]>> = {
   status: ["", "--all --json"],
   log: ["--patch", "secret/db --patch --json"],
-  show: ["secret/db"],
+  show: ["REVISION"],
   blame: ["secret/db"],
   diff: ["start"],
   why: ["", "pod/private --json", "secret/db"],
   logs: ["pod/app"],
-  feed: ["--since=start --follow=false"],
+  feed: ["--kinds=secrets,pods --follow=false"],
   plan: ["delete secret/db"],
   replay: ["pod/app"],
-  undo: ["secret/db --dry-run"],
+  undo: ["secret/db --to=REVISION --dry-run"],
   forget: ["secret/db --yes"],
   completion: ["bash"],
 };
@@ -126,6 +126,7 @@ describe.skipIf(whyNoMachine() !== undefined)("the values of Secrets on machines
   /** For what the commands write, the tap's messages, and temporary files. */
   let written: string;
   let markers: readonly string[];
+  let firstRevision: string;
   const outputs = new Map<string, string>();
   const running: { readonly stop: () => Promise<string> }[] = [];
 
@@ -144,13 +145,14 @@ describe.skipIf(whyNoMachine() !== undefined)("the values of Secrets on machines
   async function useSecrets(): Promise<void> {
     const ca = await createCa("test");
     const tls = await issueCertificate(ca, { commonName: "app.example", usage: ["server"], dnsNames: ["app.example"] });
-    // The key's first line is mostly the same in all keys.
-    markers = [...Object.values(values), tls.key.split("\n")[2]?.slice(0, 30) ?? ""];
+    // The private part of a SEC 1 key follows seven bytes that all keys share.
+    markers = [...Object.values(values), tls.key.split("\n")[1]?.slice(12, 42) ?? ""];
     writeFileSync(join(lab.folder, "ca.crt"), ca.certificate);
     const registry = lab.start("worker-1", [process.execPath, "-e", registryProgram]);
     running.push(registry);
     const auths = { "127.0.0.1:5000": { username: "ada", password: values.registry } };
     await apply(secret("db", { file: values.replaced }), secret("gone", { password: values.deleted }));
+    firstRevision = await lab.kubectl("cp-1", "get", "secret", "db", "-o=jsonpath={.metadata.resourceVersion}");
     await lab.kubectl("cp-1", "delete", "secret", "gone");
     await apply(
       secret("db", { file: values.file, variable: values.variable }),
@@ -242,7 +244,7 @@ describe.skipIf(whyNoMachine() !== undefined)("the values of Secrets on machines
     // `forget` erases what the others might show.
     for (const name of generated.toSorted((a, b) => Number(a === "forget") - Number(b === "forget")))
       for (const question of questions[name] ?? [""]) {
-        const words = `${name} ${question}`.trim().split(" ");
+        const words = `${name} ${question.replace("REVISION", firstRevision)}`.trim().split(" ");
         const { err } = await keelson("cp-1", ...words);
         // A command that fails shows nothing, and so proves nothing.
         expect.soft(err, `give keelson ${name} a question that it can answer`).not.toMatch(/^keelson: /m);
