@@ -289,3 +289,9 @@ test("no file that a command wrote, no log and no output of the recorder has a v
     ...leakIn("record and dashboard", printed),
   ]).toEqual([]);
 });
+
+test("forget erases from a recording, and leaves the recorded cluster's logs alone", async () => {
+  const { code, out, err } = await keelson("forget", "deploy/web", "--yes", "--recording", join(folder, "recording"));
+  expect(code, out + err).toBe(0);
+  expect(out).toMatch(/^erased:(?![^]*logs of)[^]*1 pods/);
+});
