@@ -27,15 +27,15 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   "libs/kubernetes/cel": { layer: 1, sameLayer: ["@keelson/api"], libraries: ["re2js"] },
   "libs/store/raft": { layer: 2 },
   "libs/store/wal": { layer: 2 },
-  "libs/store/mvcc": { layer: 2 },
+  "libs/store/mvcc": { layer: 2, libraries: ["tinyqueue"] },
   "libs/store/bolt": { layer: 2 },
   // etcd's semantics are defined over the multi-version store, and its backups are files of bolt.
-  "libs/store/etcd": { layer: 2, sameLayer: ["@keelson/mvcc", "@keelson/bolt"] },
+  "libs/store/etcd": { layer: 2, sameLayer: ["@keelson/mvcc", "@keelson/bolt"], libraries: ["tinyqueue"] },
   // Harness and reference model of its tests.
   "libs/store/etcd/test": { layer: 6, libraries: [/^node:/, "fast-check", "vitest"] },
   "libs/store/eventlog": { layer: 2 },
   "libs/apiserver/rest": { layer: 2 },
-  "libs/kubernetes/scheduling": { layer: 2 },
+  "libs/kubernetes/scheduling": { layer: 2, libraries: ["tinyqueue", "lru-cache"] },
   "libs/kubernetes/controllers": { layer: 2 },
   "libs/node/pods": { layer: 2 },
   // It asks the scheduler's filters, admission and the network rules why they reject something.
@@ -70,14 +70,18 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   "libs/platform/process": { layer: 3, libraries: ["yaml"] },
   "libs/store/archive": { layer: 3 },
   "libs/node/relay": { layer: 3 },
-  "libs/installer/lifecycle": { layer: 3 },
-  "libs/node/logs": { layer: 3, libraries: ["re2js"] },
+  "libs/installer/lifecycle": { layer: 3, libraries: [/^semver\//] },
+  "libs/node/logs": { layer: 3, libraries: ["re2js", "tinyqueue"] },
   // Loops have lifetimes, and controllers read what the feeds bring.
   "libs/store/replication": { layer: 3, sameLayer: ["@keelson/process"] },
   "libs/store/feeds": { layer: 3, sameLayer: ["@keelson/process"] },
-  "libs/kubernetes/control": { layer: 3, sameLayer: ["@keelson/process", "@keelson/process/yaml", "@keelson/feeds"] },
+  "libs/kubernetes/control": {
+    layer: 3,
+    sameLayer: ["@keelson/process", "@keelson/process/yaml", "@keelson/feeds"],
+    libraries: ["tinyqueue"],
+  },
   // The client of its API is built on the API client.
-  "libs/history/history": { layer: 3, sameLayer: ["@keelson/feeds", "@keelson/control"] },
+  "libs/history/history": { layer: 3, sameLayer: ["@keelson/feeds", "@keelson/control"], libraries: ["tinyqueue"] },
   // It reads with the API client, and writes what the history reads.
   "libs/history/recorder": {
     layer: 3,
@@ -106,7 +110,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   "libs/history/history/test": { layer: 6, libraries: [] },
   // Certificates for its tests.
   "libs/platform/adapters/test": { layer: 6, libraries: [/^node:/, "@peculiar/x509", "reflect-metadata", "vitest"] },
-  "libs/platform/sim": { layer: 4 },
+  "libs/platform/sim": { layer: 4, libraries: ["tinyqueue"] },
   // What `keelson up` and `keelson init` share. Like the adapters, they use Node directly.
   "libs/installer/supervisor": {
     layer: 4,
@@ -121,12 +125,12 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   "libs/installer/pki": {
     layer: 4,
     sameLayer: ["@keelson/adapters/whole-file"],
-    libraries: [/^node:/, "yaml", "jose", "@peculiar/x509", "reflect-metadata"],
+    libraries: [/^node:/, "yaml", "jose", "@peculiar/x509", "reflect-metadata", "lru-cache"],
   },
   "libs/installer/backup": {
     layer: 4,
     sameLayer: ["@keelson/adapters/http1-pool", "@keelson/adapters/ignored-directory", "@keelson/adapters/zstd"],
-    libraries: [/^node:/, "aws4fetch"],
+    libraries: [/^node:/, "aws4fetch", "@rgrove/parse-xml"],
   },
   "libs/installer/components": {
     layer: 4,
@@ -145,8 +149,9 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   // Real packets through its rules.
   "services/kubelet/test": { layer: 6, libraries: [/^node:/, "fast-check"] },
   "services/kube-proxy/proof": { layer: 6, libraries: [/^node:/, "vitest"] },
+  "services/store": { layer: 5, libraries: ["lru-cache"] },
   "services/ingress": { layer: 5, libraries: ["re2js"] },
-  "services/cli": { layer: 6, libraries: [/^node:/] },
+  "services/cli": { layer: 6, libraries: [/^node:/, "yauzl"] },
   "services/cli/src/mcp": { layer: 6, libraries: [/^node:/, /^@modelcontextprotocol\/server/, "zod"] },
   "libs/installer/images": { layer: 6, libraries: [/^node:/] },
   "services/dashboard": { layer: 6, libraries: [/^node:/, "ws", "rolldown"] },
@@ -156,9 +161,9 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
     libraries: [/^(?:react|react-dom\/client|wouter|cmdk|uplot)$/, /^@(?:codemirror|lezer|tanstack|xterm)\//],
   },
   // Runs the API server, the controllers and the scheduler in one process.
-  "libs/history/plan": { layer: 6, libraries: [/^node:/] },
+  "libs/history/plan": { layer: 6, libraries: [/^node:/, "diff"] },
   "libs/installer/local": { layer: 6, libraries: [/^node:/] },
-  "libs/installer/machine": { layer: 6, libraries: [/^node:/, "yaml"] },
+  "libs/installer/machine": { layer: 6, libraries: [/^node:/, "yaml", "lru-cache"] },
   "libs/testing": { layer: 6, libraries: [/^node:/] },
   "deploy/package": { layer: 6, libraries: [/^node:/, "rolldown"] },
   test: { layer: 6, libraries: [/.*/] },

@@ -66,9 +66,10 @@ export const provisionedCoresMax = 192;
 export const requestAttemptsMax = 6;
 export const requestBackoff = { firstMs: 200, maxMs: 10_000 } as const;
 
-/** The report has at most this many changed lines of a value. Lines are matched up only if there are no more pairs than this. */
+/** The report has at most this many changed lines of a value. */
 export const changedLinesMax = 40;
-export const linePairsMax = 1_000_000;
+/** If more lines than this were removed or added, the whole value is shown as replaced. */
+export const lineEditsMax = 2_000;
 
 /** A longer wait is not harmless: for a broken pod to leave its Services, and for any other probe, stop or step of a rollout. */
 export const unreadyDelaySecondsMax = 120;

@@ -1,6 +1,7 @@
 // Cuts the values of a report's changed fields to what differs, so that a long one never looks unchanged.
 import { formatYaml, parseJson } from "@keelson/api";
-import { changedLinesMax, linePairsMax, valueCharsMax } from "./limits.ts";
+import { diffArrays } from "diff";
+import { changedLinesMax, lineEditsMax, valueCharsMax } from "./limits.ts";
 import type { ChangedField, Report } from "./report.ts";
 
 /** Returns the report with each of its changed fields passed through `change`. */
@@ -35,7 +36,7 @@ function linesOf(json: string | undefined): readonly string[] {
   return (typeof parsed.value === "string" ? parsed.value : formatYaml(parsed.value).trimEnd()).split("\n");
 }
 
-function commonStart(a: ArrayLike<string>, b: ArrayLike<string>): number {
+function commonStart(a: string, b: string): number {
   let length = 0;
   while (length < a.length && a[length] === b[length]) length++;
   return length;
@@ -51,11 +52,7 @@ function excerpt(text: string, other = ""): string {
 
 /** Returns the lines outside a longest common subsequence, each after its sign. */
 export function changedLines(before: readonly string[], after: readonly string[]): readonly string[] {
-  const start = commonStart(before, after);
-  const end = commonStart(before.slice(start).reverse(), after.slice(start).reverse());
-  const old = before.slice(start, before.length - end);
-  const now = after.slice(start, after.length - end);
-  const lines = hunksOf(old, now).flatMap(({ removed, added }) => [
+  const lines = hunksOf(before, after).flatMap(({ removed, added }) => [
     ...removed.map((line, at) => `- ${excerpt(line, added[at])}`),
     ...added.map((line, at) => `+ ${excerpt(line, removed[at])}`),
   ]);
@@ -63,29 +60,15 @@ export function changedLines(before: readonly string[], after: readonly string[]
   return rest > 0 ? [...lines.slice(0, changedLinesMax), `# and ${rest} more lines`] : lines;
 }
 
-type Hunk = { readonly removed: string[]; readonly added: string[] };
+/** Adjacent lines that were removed, and those that took their place. */
+type Hunk = { readonly removed: readonly string[]; readonly added: readonly string[] };
 
-function hunksOf(old: string[], now: string[]): readonly Hunk[] {
-  if (old.length * now.length > linePairsMax) return [{ removed: old, added: now }];
-  const width = now.length + 1;
-  const table = new Uint16Array((old.length + 1) * width);
-  /** The length of a longest common subsequence of the lines from these two on. */
-  const common = (i: number, j: number): number => table[i * width + j] ?? 0;
-  for (let i = old.length - 1; i >= 0; i--)
-    for (let j = now.length - 1; j >= 0; j--)
-      table[i * width + j] =
-        old[i] === now[j] ? common(i + 1, j + 1) + 1 : Math.max(common(i + 1, j), common(i, j + 1));
-  let hunk: Hunk = { removed: [], added: [] };
-  const hunks = [hunk];
-  for (let i = 0, j = 0; i < old.length || j < now.length;) {
-    if (old[i] === now[j]) {
-      hunk = { removed: [], added: [] };
-      hunks.push(hunk);
-      i++;
-      j++;
-    } else if (j === now.length || (i < old.length && common(i + 1, j) >= common(i, j + 1)))
-      hunk.removed.push(old[i++] ?? "");
-    else hunk.added.push(now[j++] ?? "");
-  }
-  return hunks;
+function hunksOf(before: readonly string[], after: readonly string[]): readonly Hunk[] {
+  const changes = diffArrays([...before], [...after], { maxEditLength: lineEditsMax });
+  if (changes === undefined) return [{ removed: before, added: after }];
+  return changes.flatMap(({ value, removed, added }, at): readonly Hunk[] => {
+    const next = changes[at + 1];
+    if (removed) return [{ removed: value, added: next?.added === true ? next.value : [] }];
+    return added && changes[at - 1]?.removed !== true ? [{ removed: [], added: value }] : [];
+  });
 }

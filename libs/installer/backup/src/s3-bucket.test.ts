@@ -16,6 +16,7 @@ const versioned = { body: "<VersioningConfiguration><Status>Enabled</Status></Ve
 const oldVersions = "<NoncurrentVersionExpiration><NoncurrentDays>3</NoncurrentDays></NoncurrentVersionExpiration>";
 const markers = "<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>";
 const rule = (contents: string, status = "Enabled"): string => `<Rule><Status>${status}</Status>${contents}</Rule>`;
+const lifecycle = (rules: string): Answer => ({ body: `<LifecycleConfiguration>${rules}</LifecycleConfiguration>` });
 
 /** `answers` are by the name of the query, and `otherwise` is for all other requests. */
 async function bucketWith(answers: Readonly<Record<string, Answer>>, otherwise: Answer = {}): Promise<BackupLocation> {
@@ -46,7 +47,10 @@ test.each([
   ],
 ])("a versioned bucket with %s", async (_, rules, isWarned) => {
   const warnings = await bucketWarnings(
-    await bucketWith({ versioning: versioned, lifecycle: { body: rules } }),
+    await bucketWith({
+      versioning: versioned,
+      lifecycle: lifecycle(rules),
+    }),
     weekMs,
   );
   expect(warnings).toEqual(isWarned ? [expect.stringContaining('"Filter":{"Prefix":"prod/keelson-"}')] : []);
@@ -71,7 +75,7 @@ test.each([
   ["<Transition><Days>2</Days><StorageClass>GLACIER</StorageClass></Transition>", true],
   ["<Transition><Days>2</Days><StorageClass>STANDARD_IA</StorageClass></Transition>", false],
 ])("with a week to keep, %s", async (action, isWarned) => {
-  const warnings = await bucketWarnings(await bucketWith({ lifecycle: { body: rule(action) } }), weekMs);
+  const warnings = await bucketWarnings(await bucketWith({ lifecycle: lifecycle(rule(action)) }), weekMs);
   expect(warnings).toEqual(isWarned ? [expect.stringContaining("the backup needs them for 8")] : []);
 });
 

@@ -5,11 +5,12 @@ import { randomBytes } from "node:crypto";
 import { AppError } from "@keelson/base";
 import type { BackupLocation } from "./location.ts";
 import { S3Client } from "./s3-client.ts";
-import { elementsOf, textOf } from "./s3-xml.ts";
+import { elementsOf, textOf, type XmlElement } from "./s3-xml.ts";
 
 const dayMs = 24 * 3_600_000;
 /** Objects in these storage classes cannot be read until they have been restored, which takes hours. */
 const archiveClasses = ["GLACIER", "DEEP_ARCHIVE"];
+const sizeFilters = ["ObjectSizeGreaterThan", "ObjectSizeLessThan"];
 
 /** What the enabled lifecycle rules do to the files of one location. */
 type Lifecycle = {
@@ -29,7 +30,7 @@ export async function bucketWarnings(location: BackupLocation, keepMs: number): 
   const client = new S3Client(access, bucket);
   const prefix = path === "" ? "keelson-" : `${path}/keelson-`;
   const rules = await readSetting(client, "lifecycle");
-  const lifecycle = lifecycleOf(rules ?? "", prefix);
+  const lifecycle = lifecycleOf(rules?.xml, prefix);
   const warnings: string[] = [];
   // The newest base or backup from before the cutoff is needed too, and may be a day older.
   const neededDays = Math.ceil(keepMs / dayMs) + 1;
@@ -41,26 +42,29 @@ export async function bucketWarnings(location: BackupLocation, keepMs: number): 
   const isCleanedUp = lifecycle.removesOldVersions && lifecycle.removesDeleteMarkers;
   if (!isCleanedUp && (await isVersioned(client, prefix))) {
     const lock = await readSetting(client, "object-lock");
-    const isLocked = textOf(lock ?? "", "ObjectLockEnabled") === "Enabled";
+    const isLocked = textOf(lock?.xml, "ObjectLockEnabled") === "Enabled";
     warnings.push(versioningWarning({ bucket, prefix, isLocked, areRulesKnown: rules !== undefined }));
   }
   return warnings;
 }
 
-/** Returns the setting's XML, an empty text if it is not set, or undefined if the service does not show it. */
-async function readSetting(client: S3Client, name: string): Promise<string | undefined> {
+/** Returns undefined if the service does not show the setting. One that is not set has no `xml`. */
+async function readSetting(
+  client: S3Client,
+  name: string,
+): Promise<{ readonly xml: XmlElement | undefined } | undefined> {
   try {
-    return (await client.call({ method: "GET", query: { [name]: "" } })).text;
+    return await client.call({ method: "GET", query: { [name]: "" } });
   } catch (error) {
     if (!(error instanceof AppError) || error.code === "backup.bucket-unreachable") throw error;
-    return error.code === "backup.not-found" ? "" : undefined;
+    return error.code === "backup.not-found" ? { xml: undefined } : undefined;
   }
 }
 
 async function isVersioned(client: S3Client, prefix: string): Promise<boolean> {
   const setting = await readSetting(client, "versioning");
   // A bucket whose versioning is "Suspended" still leaves a marker for each deletion.
-  if (setting !== undefined) return textOf(setting, "Status") !== undefined;
+  if (setting !== undefined) return textOf(setting.xml, "Status") !== undefined;
   // An access key that may only use objects learns it from the response to a write.
   const key = `${prefix}probe-${randomBytes(8).toString("hex")}`;
   const { versionId = "null" } = await client.call({ method: "PUT", key, body: randomBytes(1) });
@@ -68,7 +72,7 @@ async function isVersioned(client: S3Client, prefix: string): Promise<boolean> {
   return versionId !== "null";
 }
 
-function lifecycleOf(xml: string, prefix: string): Lifecycle {
+function lifecycleOf(xml: XmlElement | undefined, prefix: string): Lifecycle {
   const rules = elementsOf(xml, "Rule").filter(
     (rule) =>
       textOf(rule, "Status") === "Enabled" &&
@@ -76,8 +80,8 @@ function lifecycleOf(xml: string, prefix: string): Lifecycle {
       // Keelson tags no object.
       textOf(rule, "Key") === undefined,
   );
-  const forAllSizes = rules.filter((rule) => !/<ObjectSize(Greater|Less)Than>[1-9]/.test(rule));
-  const actions = (some: readonly string[], name: string): readonly string[] =>
+  const forAllSizes = rules.filter((rule) => !sizeFilters.some((filter) => Number(textOf(rule, filter)) > 0));
+  const actions = (some: readonly XmlElement[], name: string): readonly XmlElement[] =>
     some.flatMap((rule) => elementsOf(rule, name));
   const archiving = actions(rules, "Transition").filter((action) =>
     archiveClasses.includes(textOf(action, "StorageClass") ?? ""),

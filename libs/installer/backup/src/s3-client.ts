@@ -8,7 +8,7 @@ import { AppError, backoffMs, messageOf } from "@keelson/base";
 import { AwsV4Signer } from "aws4fetch";
 import { ChunkReader } from "./chunks.ts";
 import { s3AttemptsMax, s3DocumentBytesMax, s3IdleMs, s3RetryDelayMs } from "./limits.ts";
-import { textOf } from "./s3-xml.ts";
+import { rootOf, textOf, type XmlElement } from "./s3-xml.ts";
 
 export type S3Access = {
   /** `https://host[:port][/path]`, without a final slash. Buckets are addressed by path. */
@@ -32,7 +32,8 @@ export type S3Request = {
 };
 
 export type S3Document = {
-  readonly text: string;
+  /** The root element of the body. It is undefined if the body is empty or not XML. */
+  readonly xml: XmlElement | undefined;
   readonly etag: string | undefined;
   /** The version that the request made. A bucket without versioning names none. */
   readonly versionId: string | undefined;
@@ -74,10 +75,10 @@ export class S3Client {
   call(request: S3Request): Promise<S3Document> {
     return this.#retried(request, async () => {
       const response = await this.#send(request);
-      const text = await documentOf(response);
+      const xml = await documentOf(response);
       // Completing an upload can fail after the status 200 was sent.
-      if (!isSuccess(response) || text.includes("<Error>")) throw this.#refusal(request, response, text);
-      return { text, etag: response.headers.etag, versionId: response.headers["x-amz-version-id"]?.toString() };
+      if (!isSuccess(response) || xml?.name === "Error") throw this.#refusal(request, response, xml);
+      return { xml, etag: response.headers.etag, versionId: response.headers["x-amz-version-id"]?.toString() };
     });
   }
 
@@ -157,7 +158,7 @@ export class S3Client {
     return new AppError("backup.bucket-unreachable", text, { cause: error, retryable: !isTls });
   }
 
-  #refusal({ method, key }: S3Request, response: IncomingMessage, document: string): AppError {
+  #refusal({ method, key }: S3Request, response: IncomingMessage, document: XmlElement | undefined): AppError {
     const { statusCode: status = 0, headers } = response;
     const { endpoint } = this.#access;
     const code = textOf(document, "Code") ?? `status ${status}`;
@@ -200,11 +201,11 @@ function isSuccess({ statusCode = 0 }: IncomingMessage): boolean {
   return statusCode >= 200 && statusCode < 300;
 }
 
-async function documentOf(response: IncomingMessage): Promise<string> {
+async function documentOf(response: IncomingMessage): Promise<XmlElement | undefined> {
   const reader = new ChunkReader(response);
   const bytes = await reader.read(s3DocumentBytesMax + 1);
   await reader.close();
-  if (bytes.length <= s3DocumentBytesMax) return bytes.toString("utf8");
+  if (bytes.length <= s3DocumentBytesMax) return rootOf(bytes.toString("utf8"));
   throw new AppError("backup.bucket-failed", "the response is too large for S3; check --s3-endpoint");
 }
 

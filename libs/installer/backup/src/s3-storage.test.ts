@@ -9,7 +9,7 @@ import fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { s3AttemptsMax, s3PartBytes } from "./limits.ts";
 import { s3Storage } from "./s3-storage.ts";
-import { element, textOf } from "./s3-xml.ts";
+import { element, rootOf, textOf } from "./s3-xml.ts";
 import type { BackupStorage } from "./storage.ts";
 
 async function storageServedBy(listener: RequestListener): Promise<BackupStorage> {
@@ -33,6 +33,11 @@ test("a listing follows continuation tokens", async () => {
     response.end(url.endsWith("continuation-token=a%2B%26%3D") ? page("two") : page("one", more));
   });
   expect((await storage.list()).map(({ file }) => file)).toEqual(["one", "two"]);
+});
+
+test("a listing that was cut off is not taken for a short one", async () => {
+  const storage = await storageServedBy((_, response) => response.end(page("one").replace("</ListBucketResult>", "")));
+  await expect(storage.list()).rejects.toThrow("lacks a list of objects");
 });
 
 test("a failing service is asked a bounded number of times", async () => {
@@ -71,18 +76,19 @@ test.each([1, s3PartBytes + 1])("a bucket with Object Lock takes an object of %i
       if (request.method === "PUT" && !hasChecksum)
         return response.writeHead(400).end("<Error><Code>InvalidRequest</Code></Error>");
       if (request.method === "PUT") stored += body.length;
-      return response.writeHead(200, { etag: "e" }).end("<UploadId>u</UploadId>");
+      return response.writeHead(200, { etag: "e" }).end("<Result><UploadId>u</UploadId></Result>");
     });
   });
   await storage.write("x", Readable.from([Buffer.alloc(size)]), async () => {});
   expect(stored).toBe(size);
 });
 
-test("any text survives XML", () => {
-  const unit = fc.constantFrom("<Key>", "</Key>", "&", "amp;", "&#38;", "é", "\n", '"');
-  fc.assert(
-    fc.property(fc.string({ unit }), (value) => textOf(`<A>${element("Key", value)}</A>`, "Key") === value),
+test("any text survives XML", async () => {
+  const unit = fc.constantFrom("<Key>", "</Key>", "&", "amp;", "&#38;", "é", "\n", " ", '"');
+  await fc.assert(
+    fc.asyncProperty(fc.string({ unit }), async (value) => {
+      expect(textOf(await rootOf(`<A>${element("Key", value)}</A>`), "Key")).toBe(value);
+    }),
     { seed: 1 },
   );
-  expect(textOf("<K>&#x22;&quot;&#34;</K>", "K")).toBe('"""');
 });

@@ -26,8 +26,8 @@ export function s3Storage({ bucket, path, access }: S3Place, signal?: AbortSigna
     put: async (file, body) => void (await client.call({ method: "PUT", key: prefix + file, body, signal })),
     // One page is enough: what it leaves out is found the next time.
     listUnfinished: async () => {
-      const { text } = await client.call({ method: "GET", query: { uploads: "", prefix }, signal });
-      return elementsOf(text, "Upload").map((upload) => {
+      const { xml } = await client.call({ method: "GET", query: { uploads: "", prefix }, signal });
+      return elementsOf(xml, "Upload").map((upload) => {
         const key = textOf(upload, "Key") ?? "";
         const uploadId = textOf(upload, "UploadId") ?? "";
         return { file: key.slice(prefix.length), discard: () => deleteIfThere(client, key, { uploadId }) };
@@ -61,12 +61,12 @@ async function listObjects(
   let continuation: Record<string, string> = range.after === undefined ? {} : { "start-after": prefix + range.after };
   for (let page = 0; page < s3ListPagesMax; page++) {
     const query = { "list-type": "2", delimiter: "/", prefix: prefix + range.prefix, ...continuation };
-    const { text } = await client.call({ method: "GET", query, signal });
-    if (!text.includes("<ListBucketResult")) throw notS3("a list of objects");
-    for (const entry of elementsOf(text, "Contents"))
+    const { xml } = await client.call({ method: "GET", query, signal });
+    if (xml?.name !== "ListBucketResult") throw notS3("a list of objects");
+    for (const entry of elementsOf(xml, "Contents"))
       files.push({ file: (textOf(entry, "Key") ?? "").slice(prefix.length), bytes: Number(textOf(entry, "Size")) });
-    if (textOf(text, "IsTruncated") !== "true") return files;
-    const token = textOf(text, "NextContinuationToken");
+    if (textOf(xml, "IsTruncated") !== "true") return files;
+    const token = textOf(xml, "NextContinuationToken");
     if (token === undefined) throw notS3("a continuation token");
     continuation = { "continuation-token": token };
   }
@@ -74,7 +74,7 @@ async function listObjects(
 }
 
 async function uploadInParts({ client, signal }: Session, key: string, reader: ChunkReader): Promise<void> {
-  const uploadId = textOf((await client.call({ method: "POST", key, query: { uploads: "" } })).text, "UploadId");
+  const uploadId = textOf((await client.call({ method: "POST", key, query: { uploads: "" } })).xml, "UploadId");
   if (uploadId === undefined) throw notS3("an upload ID");
   try {
     const parts: string[] = [];

@@ -1,27 +1,36 @@
-// The little XML that S3 speaks: elements without attributes that never contain an element of their own name.
+// The XML documents of the S3 API.
+import type { XmlElement } from "@rgrove/parse-xml";
 
-const entities: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
+export type { XmlElement };
 
-/** The contents of every element with this name, still escaped. */
-export function elementsOf(xml: string, name: string): readonly string[] {
-  return xml
-    .split(`<${name}>`)
-    .slice(1)
-    .flatMap((rest) => (rest.includes(`</${name}>`) ? [rest.slice(0, rest.indexOf(`</${name}>`))] : []));
+/**
+ * Returns the root element of a response, or undefined if its body is empty or not well-formed. The parser is loaded on
+ * demand, because most processes that make backups never use S3.
+ */
+export async function rootOf(body: string): Promise<XmlElement | undefined> {
+  if (body === "") return undefined;
+  const { parseXml } = await import("@rgrove/parse-xml");
+  try {
+    // While S3 completes an upload, it sends spaces to keep the connection open.
+    return parseXml(body.trimStart()).root ?? undefined;
+  } catch {
+    return undefined; // such as a proxy's error page
+  }
+}
+
+/** The elements with this name, at any depth below `parent`. */
+export function elementsOf(parent: XmlElement | undefined, name: string): readonly XmlElement[] {
+  return (parent?.children ?? [])
+    .filter((child): child is XmlElement => child.type === "element")
+    .flatMap((child) => (child.name === name ? [child] : elementsOf(child, name)));
 }
 
 /** The text of the first element with this name. */
-export function textOf(xml: string, name: string): string | undefined {
-  return elementsOf(xml, name)[0]?.replace(
-    /&(amp|lt|gt|quot|apos|#\d{1,7}|#x[0-9a-fA-F]{1,6});/g,
-    (all, entity: string) => {
-      if (!entity.startsWith("#")) return entities[entity] ?? all;
-      const code = Number(`0${entity.slice(1)}`);
-      return code <= 0x10_ffff ? String.fromCodePoint(code) : all;
-    },
-  );
+export function textOf(parent: XmlElement | undefined, name: string): string | undefined {
+  return elementsOf(parent, name)[0]?.text;
 }
 
+/** Writes an element that holds a text. */
 export function element(name: string, text: string): string {
   return `<${name}>${text.replace(/[&<>]/g, (character) => `&#${character.charCodeAt(0)};`)}</${name}>`;
 }

@@ -1,4 +1,6 @@
 // Which release a machine runs: the installed one, or one that `keelson upgrade --all` has unpacked beside it.
+import coerce from "semver/functions/coerce.js";
+import lt from "semver/functions/lt.js";
 
 export type Release = {
   readonly version: string;
@@ -20,14 +22,8 @@ export function releaseToStart<Process>(
   return candidate !== undefined && isRunning(candidate.watcher) ? candidate.release : current;
 }
 
-/** Of versions such as 0.5.0 and 0.5.0-rc.1. Two pre-releases of one version count as equal. */
+/** Compares versions such as 0.9.0 and 0.9.0-rc.1. A text without a version is earlier than every release. */
 export function isEarlierVersion(version: string, other: string): boolean {
-  const [own, theirs] = [rankOf(version), rankOf(other)];
-  const differing = own.findIndex((number, i) => number !== theirs[i]);
-  return (own[differing] ?? 0) < (theirs[differing] ?? 0);
-}
-
-function rankOf(version: string): readonly number[] {
-  const [, major = "0", minor = "0", patch = "0", preRelease] = /^(\d+)\.(\d+)\.(\d+)([-~])?/.exec(version) ?? [];
-  return [Number(major), Number(minor), Number(patch), preRelease === undefined ? 1 : 0];
+  const parse = (text: string) => coerce(text, { includePrerelease: true }) ?? "0.0.0";
+  return lt(parse(version), parse(other));
 }

@@ -33,7 +33,7 @@ export function classOf(pod: PodNeeds, cluster: ClusterCache, profile: Schedulin
   // Devices change while their nodes do not, so results that depend on them cannot be cached.
   const podClass =
     needs.deviceResources === undefined
-      ? cluster.classes.get(`${profile.schedulerName} ${needsKey(pod)}`, create)
+      ? cluster.classes.memo(`${profile.schedulerName} ${needsKey(pod)}`, { context: create })
       : create();
   podClass.catchUp();
   return podClass;

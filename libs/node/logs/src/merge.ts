@@ -1,5 +1,6 @@
 // Merges the lines of many runs by time, without the duplicates of replication and of repeated delivery.
-import { AppError, MinHeap } from "@keelson/base";
+import { AppError } from "@keelson/base";
+import TinyQueue from "tinyqueue";
 import { type ChunkHeader, firstTime, lastTime, type Line, parseLines, runKey } from "./chunk.ts";
 import { chunksBackwards, chunksForwards, type StoredRun } from "./cursor.ts";
 import type { Grep } from "./grep.ts";
@@ -33,7 +34,7 @@ export async function* merge(
 ): AsyncGenerator<readonly Entry[], void> {
   const isForwards = direction === "forwards";
   const order = (a: string, b: string): number => (a === b ? 0 : a < b === isForwards ? -1 : 1);
-  const heap = new MinHeap<Source>((a, b) => order(a.time, b.time) || order(a.key, b.key));
+  const heap = new TinyQueue<Source>([], (a, b) => order(a.time, b.time) || order(a.key, b.key));
   for (const run of runs) {
     const chunks = isForwards ? chunksForwards(run, filter.since) : chunksBackwards(run, filter.until);
     const time = isForwards ? "" : run.lastTime;

@@ -8,7 +8,6 @@ import {
   createPrng,
   Deque,
   keyAfter,
-  MinHeap,
   prefixEnd,
   startsWithBytes,
   utf8,
@@ -55,17 +54,6 @@ test("CRC-32C of the check string, and in pieces", () => {
       const cut = Math.min(at, whole.length);
       expect(crc32c(whole.subarray(cut), crc32c(whole.subarray(0, cut)))).toBe(crc32c(whole));
       expect(crc32c(concatBytes([whole]), 0)).toBe(crc32c(whole));
-    }),
-  );
-});
-
-test("the heap yields its items in order", () => {
-  fc.assert(
-    fc.property(fc.array(fc.integer()), (items) => {
-      const heap = new MinHeap<number>((a, b) => a - b);
-      for (const item of items) heap.push(item);
-      expect(items.map(() => heap.pop())).toEqual([...items].sort((a, b) => a - b));
-      expect(heap.pop()).toBeUndefined();
     }),
   );
 });

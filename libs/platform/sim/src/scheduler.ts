@@ -1,7 +1,8 @@
 // The simulation kernel: one heap of events in virtual time. Ties are broken randomly, to explore the orders of
 // simultaneous events. All promise continuations of an event run before the next one, so events are atomic. Everything
 // that happens goes into one trace hash, which must be the same for the same seed.
-import { AppError, assert, fnv32Offset, fnv32Step, MinHeap, type Prng } from "@keelson/base";
+import { AppError, assert, fnv32Offset, fnv32Step, type Prng } from "@keelson/base";
+import TinyQueue from "tinyqueue";
 
 /** A scheduled event that can be cancelled. */
 export interface Scheduled {
@@ -28,7 +29,7 @@ export type SchedulerOptions = {
 
 export class Scheduler {
   readonly #options: SchedulerOptions;
-  readonly #heap = new MinHeap<Event>((a, b) => a.atMs - b.atMs || a.tie - b.tie || a.sequence - b.sequence);
+  readonly #heap = new TinyQueue<Event>([], (a, b) => a.atMs - b.atMs || a.tie - b.tie || a.sequence - b.sequence);
   #now = 0;
   #sequence = 0;
   #events = 0;

@@ -1,8 +1,8 @@
 // Time that moves only when told. Timers fire in order of their deadline, then of their creation; `soon` runs
 // before any later timer. After every callback the caller's `drain` lets pending promises run, so that one event
 // and its continuations are done before the next begins.
-import { MinHeap } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
+import TinyQueue from "tinyqueue";
 
 export interface VirtualClock extends Clock {
   /** Moves time by `ms`, firing what is due on the way. */
@@ -20,7 +20,7 @@ interface Due {
 
 /** `drain` resolves once no promise callback is pending (a turn of the host's event loop). */
 export function createVirtualClock(drain: () => Promise<void>, startWallMs = 1_700_000_000_000): VirtualClock {
-  const heap = new MinHeap<Due>((a, b) => a.at - b.at || a.sequence - b.sequence);
+  const heap = new TinyQueue<Due>([], (a, b) => a.at - b.at || a.sequence - b.sequence);
   let now = 0;
   let sequence = 0;
   const schedule = (delayMs: number, callback: () => void): Due => {

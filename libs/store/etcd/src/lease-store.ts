@@ -1,16 +1,17 @@
 // Leases as replicated state. Deadlines are in cluster time and change only through applied entries, so they survive a
 // leader change. A table ordered by key holds the attached keys. This file only keeps the records: the transaction
 // deletes a revoked lease's keys.
-import { assert, emptyBytes, keyAfter, MinHeap } from "@keelson/base";
+import { assert, emptyBytes, keyAfter } from "@keelson/base";
 import type { LeaseChange, Tables } from "@keelson/mvcc";
 import { storepb } from "@keelson/wire";
+import TinyQueue from "tinyqueue";
 import type { LeaseInfo, LeaseKeysPage, LeaseView } from "./contract.ts";
 
 export class LeaseStore implements LeaseView {
   readonly #tables: Tables;
   readonly #leases = new Map<bigint, LeaseInfo>();
   /** Holds every lease, and earlier versions that renewals have superseded. */
-  #queue = new MinHeap<LeaseInfo>(byDeadline);
+  #queue = new TinyQueue<LeaseInfo>([], byDeadline);
 
   constructor(tables: Tables) {
     this.#tables = tables;
@@ -77,8 +78,8 @@ export class LeaseStore implements LeaseView {
   #remember(lease: LeaseInfo): void {
     this.#leases.set(lease.id, lease);
     this.#queue.push(lease);
-    if (this.#queue.size <= 2 * this.#leases.size + 1024) return;
-    this.#queue = new MinHeap(byDeadline);
+    if (this.#queue.length <= 2 * this.#leases.size + 1024) return;
+    this.#queue = new TinyQueue<LeaseInfo>([], byDeadline);
     for (const current of this.#leases.values()) this.#queue.push(current);
   }
 

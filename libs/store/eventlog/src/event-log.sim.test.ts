@@ -1,9 +1,10 @@
 // Proves the whole log on a virtual clock: under loss, duplication, reordering, deposed publishers, stream rewinds,
 // stream deletion, silent streams, compaction, erasures and restarts, every follower applies each revision exactly once and in
 // order, and when the faults end everybody is complete, back on live, and the stream holds everything at its place.
-import { createPrng, MinHeap, utf8, type Prng } from "@keelson/base";
+import { createPrng, utf8, type Prng } from "@keelson/base";
 import type { PublishAck, StreamState } from "@keelson/ports";
 import { decodeEnvelope, erasuresPrefix, erasuresResource, resourceOfKey, type RevisionRecord } from "@keelson/wire";
+import TinyQueue from "tinyqueue";
 import { expect, test } from "vitest";
 import { EventFollower } from "./follower.ts";
 import { wholeLog } from "./follower-effects.ts";
@@ -105,7 +106,8 @@ const totals = {
 
 class Simulation {
   readonly #prng: Prng;
-  readonly #queue = new MinHeap<{ at: number; order: number; run: () => void }>(
+  readonly #queue = new TinyQueue<{ at: number; order: number; run: () => void }>(
+    [],
     (a, b) => a.at - b.at || a.order - b.order,
   );
   #order = 0;

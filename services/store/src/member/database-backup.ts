@@ -1,9 +1,10 @@
 // Backups that are an etcd database: a file from `etcdctl snapshot save` (of this store or of etcd), which ends in a
 // digest, or `member/snap/db` from etcd's data directory, which has none.
-import { AppError, equalBytes, LruCache, toHex } from "@keelson/base";
+import { AppError, equalBytes, toHex } from "@keelson/base";
 import type { BoltReading, Wanted } from "@keelson/bolt";
 import { readDatabaseStatus, snapshotBlockBytes, snapshotDigestBytes } from "@keelson/etcd";
 import type { Secrets } from "@keelson/ports";
+import { LRUCache } from "lru-cache";
 import { type BackupFile, type BackupStatus, damagedBackup } from "./backup-contract.ts";
 import { backupBlockBytes, backupBlocksMax, backupReadBytes } from "./limits.ts";
 
@@ -71,11 +72,14 @@ export async function runOnFile<T>(
 
 /** Reads the file in large blocks with an LRU cache, because related pages are usually adjacent. */
 function cachingReader(file: BackupFile["file"]): (wanted: Wanted) => Promise<Uint8Array> {
-  const blocks = new LruCache<Promise<Uint8Array>>(backupBlocksMax);
+  const blocks = new LRUCache<number, Promise<Uint8Array>>({
+    max: backupBlocksMax,
+    memoMethod: (offset) => file.read(offset, backupBlockBytes),
+  });
   return async ({ offset, length }) => {
     const start = offset % backupBlockBytes;
     if (start + length > backupBlockBytes) return file.read(offset, length);
-    const block = await blocks.get(String(offset - start), () => file.read(offset - start, backupBlockBytes));
+    const block = await blocks.memo(offset - start);
     return block.subarray(start, start + length);
   };
 }

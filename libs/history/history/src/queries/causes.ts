@@ -1,5 +1,5 @@
 // Follows causes backwards from a change, and effects forwards. A chain ends at a change that the caller may not read.
-import { MinHeap } from "@keelson/base";
+import TinyQueue from "tinyqueue";
 import { type Change, changeOf } from "../change.ts";
 import {
   causeLinksMax,
@@ -40,7 +40,7 @@ export async function effectsOf(
   reader: Reader,
   row: Row,
 ): Promise<{ readonly effects: readonly Change[]; readonly isTruncated: boolean }> {
-  const queue = new MinHeap<Step>((a, b) => a.row.id - b.row.id);
+  const queue = new TinyQueue<Step>([], (a, b) => a.row.id - b.row.id);
   const steps: Step[] = [];
   const expand = async (parent: Row): Promise<void> => {
     for (const child of reader.index.childrenOf(parent))

@@ -1,8 +1,9 @@
 // A work queue for level-triggered loops. A key added twice is processed once, and a key added while it is being
 // processed is processed again afterwards. Keys can be delayed, and failures back off exponentially.
 import type { ObjectKey } from "@keelson/api";
-import { backoffMs, Deque, MinHeap, type Prng } from "@keelson/base";
+import { backoffMs, Deque, type Prng } from "@keelson/base";
 import type { Clock, Timer } from "@keelson/ports";
+import TinyQueue from "tinyqueue";
 import { queueKeysMax } from "./limits.ts";
 
 /** What caused a key to be queued. When keys are merged, the latest cause of the highest rank wins. */
@@ -36,7 +37,7 @@ export class WorkQueue {
   readonly #causes = new Map<ObjectKey, KeyCause>();
   readonly #failures = new Map<ObjectKey, number>();
   readonly #due = new Map<ObjectKey, number>();
-  readonly #later = new MinHeap<{ readonly key: ObjectKey; readonly atMs: number }>((a, b) => a.atMs - b.atMs);
+  readonly #later = new TinyQueue<{ readonly key: ObjectKey; readonly atMs: number }>([], (a, b) => a.atMs - b.atMs);
   readonly #takers: ((item: QueueItem | undefined) => void)[] = [];
   #timer: Timer | undefined;
   #timerAtMs = Infinity;

@@ -1,7 +1,7 @@
 // The scheduler cache: nodes and their pods as the API reports them, plus assumed pods, whose binding is still in
 // flight. Invariant: a pod is counted on at most one node, and the API's state replaces an assumption.
 import { keyOf, type Labels, type Node, type ObjectKey, type Pod } from "@keelson/api";
-import { LruCache } from "@keelson/base";
+import { LRUCache } from "lru-cache";
 import { countsMax, groupsMax, podClassesMax, topologiesMax } from "../limits.ts";
 import type { PodClass } from "../pod-class.ts";
 import type { DeclaredTerm } from "./affinity-terms.ts";
@@ -34,10 +34,10 @@ export class ClusterCache implements ClusterView {
   readonly #pods = new PodIndex();
   readonly #images = new ImageIndex();
   /** Cluster-wide derived data, computed on first use and then updated incrementally. */
-  readonly #topologies = new LruCache<Topology>(topologiesMax);
-  readonly #groups = new LruCache<NodeGroup>(groupsMax);
-  readonly #counts = new LruCache<PodCounts>(countsMax);
-  readonly classes = new LruCache<PodClass>(podClassesMax);
+  readonly #topologies = computedValues<Topology>(topologiesMax);
+  readonly #groups = computedValues<NodeGroup>(groupsMax);
+  readonly #counts = computedValues<PodCounts>(countsMax);
+  readonly classes = computedValues<PodClass>(podClassesMax);
   #namespacesChanged = 0;
   #choices = 0;
 
@@ -65,16 +65,18 @@ export class ClusterCache implements ClusterView {
 
   count(question: PodCountQuery): PodCounts {
     const { key, topologyKey, among } = question;
-    const counts = this.#counts.get(key, () => {
+    const create = (): PodCounts => {
       const present = among === undefined ? undefined : this.#pods.slotsOf(among);
       return new PodCounts(question, this.slots, this.#topology(topologyKey), present);
-    });
+    };
+    const counts = this.#counts.memo(key, { context: create });
     counts.catchUp();
     return counts;
   }
 
   group(key: string, topologyKey: string, counts: (node: NodeView) => boolean): NodeGroup {
-    const group = this.#groups.get(key, () => new NodeGroup(this.slots, this.#topology(topologyKey), counts));
+    const create = (): NodeGroup => new NodeGroup(this.slots, this.#topology(topologyKey), counts);
+    const group = this.#groups.memo(key, { context: create });
     group.catchUp();
     return group;
   }
@@ -205,7 +207,7 @@ export class ClusterCache implements ClusterView {
   }
 
   #topology(key: string): Topology {
-    return this.#topologies.get(key, () => new Topology(key, this.slots));
+    return this.#topologies.memo(key, { context: () => new Topology(key, this.slots) });
   }
 
   #place(info: PodInfo, node: string, assumed: boolean): void {
@@ -227,4 +229,9 @@ export class ClusterCache implements ClusterView {
     const state = this.#states.get(node);
     if (state !== undefined) this.slots.note(state.slot);
   }
+}
+
+/** A cache whose `memo` is given, as its context, the function that computes a missing value. A key must identify every input. */
+function computedValues<Value extends object>(max: number): LRUCache<string, Value, () => Value> {
+  return new LRUCache<string, Value, () => Value>({ max, memoMethod: (_key, _stale, { context: create }) => create() });
 }

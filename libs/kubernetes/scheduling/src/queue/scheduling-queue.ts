@@ -2,8 +2,9 @@
 // (retried at a known time), unschedulable (retried after a relevant cluster event) or expecting (assumed on a node and
 // waiting for its volumes or devices). Synchronous; time is an argument. Invariant: a pod is in at most one sub-queue, and in none
 // during its scheduling cycle.
-import { assert, backoffMs, MinHeap } from "@keelson/base";
+import { assert, backoffMs } from "@keelson/base";
 import type { ObjectKey } from "@keelson/api";
+import TinyQueue from "tinyqueue";
 import type { PodInfo } from "../cluster/pod-info.ts";
 import type { ClusterEvent } from "../framework.ts";
 import { podBackoffMaxMs, podBackoffMinMs, staleEntriesMax, unschedulableRetryMs } from "../limits.ts";
@@ -49,8 +50,8 @@ export type Backoff = { readonly minMs: number; readonly maxMs: number };
 export class SchedulingQueue {
   readonly #entries = new Map<ObjectKey, Entry>();
   /** Both heaps may hold stale entries, which are skipped; `#dropStaleEntries` bounds their number. */
-  #active = new MinHeap<Entry>(byPriority);
-  #due = new MinHeap<Due>((a, b) => a.dueMs - b.dueMs);
+  #active = new TinyQueue<Entry>([], byPriority);
+  #due = new TinyQueue<Due>([], (a, b) => a.dueMs - b.dueMs);
   readonly #groups = new Map<string, Group>();
   /** Entries of pods that have PersistentVolumeClaims. */
   readonly #claiming = new Set<Entry>();
@@ -261,12 +262,12 @@ export class SchedulingQueue {
   /** Drops stale entries. A standby never pops, so pods that the leader scheduled would otherwise accumulate. */
   #dropStaleEntries(): void {
     const most = 2 * this.#entries.size + staleEntriesMax;
-    if (this.#active.size > most) {
-      this.#active = new MinHeap<Entry>(byPriority);
+    if (this.#active.length > most) {
+      this.#active = new TinyQueue<Entry>([], byPriority);
       for (const entry of this.#entries.values()) if (entry.place.kind === "active") this.#active.push(entry);
     }
-    if (this.#due.size <= most) return;
-    this.#due = new MinHeap<Due>((a, b) => a.dueMs - b.dueMs);
+    if (this.#due.length <= most) return;
+    this.#due = new TinyQueue<Due>([], (a, b) => a.dueMs - b.dueMs);
     for (const entry of this.#entries.values()) {
       const dueMs = dueOf(entry.place);
       if (dueMs !== undefined) this.#due.push({ entry, dueMs });

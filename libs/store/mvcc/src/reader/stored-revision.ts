@@ -1,7 +1,8 @@
 // One revision, read in parts. A single delete can have millions of events, and gigabytes of previous values. Decoding
 // it whole would stop the member for seconds, so this decodes only what is asked for.
-import { compareBytes, emptyBytes, MinHeap } from "@keelson/base";
+import { compareBytes, emptyBytes } from "@keelson/base";
 import { ByteReader, mvccpb } from "@keelson/wire";
+import TinyQueue from "tinyqueue";
 import type { KeyBounds, RevisionRecord, StoredEvent } from "../contract.ts";
 import { keyOf, leaseOf, valueSpan, versionOf, wholeLengthOf, withoutValue } from "../key-value-bytes.ts";
 import { decodedEventBytes, largeRevisionSteps, replacedSampleEvents } from "../limits.ts";
@@ -148,7 +149,10 @@ export class StoredRevision {
   /** The events ordered by key, and those of one key by position. */
   *eventsByKey(): Generator<LoggedEvent, void> {
     type Head = { readonly event: LoggedEvent; readonly rest: Iterator<LoggedEvent, void> };
-    const heads = new MinHeap<Head>((a, b) => compareBytes(a.event.key, b.event.key) || a.event.sub - b.event.sub);
+    const heads = new TinyQueue<Head>(
+      [],
+      (a, b) => compareBytes(a.event.key, b.event.key) || a.event.sub - b.event.sub,
+    );
     const advance = (rest: Head["rest"]): void => {
       const next = rest.next();
       if (next.done !== true) heads.push({ event: next.value, rest });

@@ -6,7 +6,6 @@ import { basename, join, resolve, sep } from "node:path";
 import { AppError } from "@keelson/base";
 import { decompressed, readAt, tarMembers, type TarSource } from "@keelson/components";
 import { dumpFilesMax } from "./limits.ts";
-import { zipMembers } from "./zip-members.ts";
 
 /** A file of a dump. Its `path` has slashes on every system. */
 export type DumpFile = TarSource & { readonly path: string };
@@ -37,7 +36,7 @@ export async function openDump(path: string, bytesMax: number): Promise<DumpFile
       await copy.appendFile(piece);
     }
     const source: TarSource = { size, read: (offset, length) => readAt(copy, offset, length) };
-    const members = await membersOf(source);
+    const members = await membersOf(copy, source);
     if ((members ?? []).reduce((sum, member) => sum + member.size, 0) > bytesMax) throw tooLarge(bytesMax);
     const files = members ?? [{ ...source, path: basename(path) }];
     return { files, isSingle: members === undefined, [Symbol.asyncDispose]: () => copy.close() };
@@ -58,9 +57,9 @@ async function anonymousFile(): Promise<FileHandle> {
 }
 
 /** The members of an archive, or undefined if the file is none. */
-async function membersOf(source: TarSource): Promise<readonly DumpFile[] | undefined> {
+async function membersOf(file: FileHandle, source: TarSource): Promise<readonly DumpFile[] | undefined> {
   const head = (await source.read(0, 512)).toString("latin1");
-  if (head.startsWith("PK\x03\x04")) return zipMembers(source);
+  if (head.startsWith("PK\x03\x04")) return (await import("./zip-members.ts")).zipMembers(file);
   if (!head.startsWith("ustar", 257) || !head.includes("\0")) return undefined;
   const members = await tarMembers(source);
   if (members === undefined)

@@ -1,8 +1,12 @@
 // Proves that documents come back as they were written, and that a damaged zip archive never gives other bytes.
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { open } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { objectAt } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import { stringify } from "yaml";
 import { documentsIn, splitLogs } from "./documents.ts";
 import { zipMembers } from "./zip-members.ts";
@@ -39,12 +43,14 @@ const archive = Buffer.from(
 );
 const contents = ["stored", "deflated ".repeat(9)];
 
+const folder = mkdtempSync(join(tmpdir(), "keelson-zip-"));
+afterAll(() => rmSync(folder, { recursive: true }));
+
 async function membersOf(bytes: Buffer): Promise<readonly (string | undefined)[]> {
-  const files = await zipMembers({
-    size: bytes.length,
-    read: async (offset, length) => bytes.subarray(offset, offset + length),
-  });
-  return Promise.all(files.map(({ size, read }) => read(0, size).then(String, () => undefined)));
+  writeFileSync(join(folder, "dump.zip"), bytes);
+  await using file = await open(join(folder, "dump.zip"));
+  const files = await zipMembers(file);
+  return await Promise.all(files.map(({ size, read }) => read(0, size).then(String, () => undefined)));
 }
 
 test("a member of a zip archive is read whole or not at all", async () => {

@@ -1,62 +1,49 @@
-// Lists the members of a zip file from its central directory. It reads stored and deflated members, and no ZIP64.
-import { crc32, inflateRawSync } from "node:zlib";
-import { AppError } from "@keelson/base";
-import type { TarSource } from "@keelson/components";
+// Lists the members of a zip archive, and reads each on demand, within the limits of a dump.
+import type { FileHandle } from "node:fs/promises";
+import { buffer } from "node:stream/consumers";
+import { crc32 } from "node:zlib";
+import { AppError, messageOf } from "@keelson/base";
+import { type Entry, fromFdPromise, type ZipFile } from "yauzl";
 import type { DumpFile } from "./files.ts";
-import { fileBytesMax } from "./limits.ts";
+import { dumpFilesMax, fileBytesMax } from "./limits.ts";
 
-const endBytes = 22;
-const entryBytes = 46;
-const localHeaderBytes = 30;
-const commentBytesMax = 0xffff;
-const methods = { stored: 0, deflated: 8 } as const;
-
-/** The files of a zip archive. Throws AppError `cli.dump`. Reading a damaged member throws too. */
-export async function zipMembers(source: TarSource): Promise<readonly DumpFile[]> {
-  const tailBytes = Math.min(source.size, endBytes + commentBytesMax);
-  const tail = await source.read(source.size - tailBytes, tailBytes);
-  const end = tail.lastIndexOf("PK\x05\x06");
-  if (end < 0 || end + endBytes > tail.length) throw invalid("is incomplete");
-  const count = tail.readUInt16LE(end + 10);
-  const length = tail.readUInt32LE(end + 12);
-  const start = tail.readUInt32LE(end + 16);
-  if (count === 0xffff || start === 0xffff_ffff) throw invalid("is in the ZIP64 format; unpack it first");
-  if (start + length > source.size || length > fileBytesMax) throw invalid("is damaged");
-  let rest = await source.read(start, length);
-  const files: DumpFile[] = [];
-  while (rest.length > 0) {
-    if (rest.length < entryBytes || rest.toString("latin1", 0, 4) !== "PK\x01\x02") throw invalid("is damaged");
-    if ((rest.readUInt16LE(8) & 1) !== 0) throw invalid("is encrypted; unpack it first");
-    const entry = rest;
-    const nameEnd = entryBytes + entry.readUInt16LE(28);
-    files.push({
-      path: entry.toString("utf8", entryBytes, nameEnd).replaceAll("\\", "/"),
-      size: entry.readUInt32LE(24),
-      read: async (offset, bytes) => (await contentOf(source, entry)).subarray(offset, offset + bytes),
-    });
-    rest = rest.subarray(nameEnd + entry.readUInt16LE(30) + entry.readUInt16LE(32));
-    if (files.length > count) break;
-  }
-  if (files.length !== count) throw invalid("is damaged");
-  return files;
+/** The files of a zip archive, which the caller closes. Throws AppError `cli.dump`. Reading a damaged member throws too. */
+export async function zipMembers({ fd }: FileHandle): Promise<readonly DumpFile[]> {
+  // With `decodeStrings`, yauzl rejects names such as `../a`. They are harmless here, because no name becomes a path.
+  const zip = await fromFdPromise(fd, { autoClose: false, decodeStrings: false }).catch(damaged);
+  if (zip.entryCount > dumpFilesMax) throw invalid(`has more than ${dumpFilesMax} members`);
+  const entries = await entriesOf(zip).catch(damaged);
+  if (entries.some((entry) => entry.isEncrypted())) throw invalid("is encrypted; unpack it first");
+  return entries.map((entry) => ({
+    path: entry.fileNameRaw.toString().replaceAll("\\", "/"),
+    size: entry.uncompressedSize,
+    read: async (offset, length) => (await contentOf(zip, entry)).subarray(offset, offset + length),
+  }));
 }
 
-async function contentOf(source: TarSource, entry: Buffer): Promise<Buffer> {
-  const method = entry.readUInt16LE(10);
-  const packedSize = entry.readUInt32LE(20);
-  const size = entry.readUInt32LE(24);
-  const offset = entry.readUInt32LE(42);
-  if (method !== methods.stored && method !== methods.deflated) throw invalid(`uses the compression method ${method}`);
-  if (Math.max(size, packedSize) > fileBytesMax) throw invalid("has a member that is too large; unpack it first");
-  const header = await source.read(offset, localHeaderBytes);
-  if (header.length < localHeaderBytes) throw invalid("is damaged");
-  const packed = await source.read(
-    offset + localHeaderBytes + header.readUInt16LE(26) + header.readUInt16LE(28),
-    packedSize,
-  );
-  const content = method === methods.stored ? packed : inflateRawSync(packed, { maxOutputLength: size + 1 });
-  if (content.length !== size || crc32(content) !== entry.readUInt32LE(16)) throw invalid("is damaged");
+/** The entries stay in memory, and each may have 192 KiB of name, comment and extra fields. */
+async function entriesOf(zip: ZipFile): Promise<readonly Entry[]> {
+  const entries: Entry[] = [];
+  let bytes = 0;
+  for await (const entry of zip.eachEntry()) {
+    bytes += entry.fileNameLength + entry.extraFieldLength + entry.fileCommentLength;
+    if (bytes > fileBytesMax) throw new Error("its directory is too large");
+    entries.push(entry);
+  }
+  return entries;
+}
+
+/** yauzl stops at the size that the entry declares, but leaves the checksum to its caller. */
+async function contentOf(zip: ZipFile, entry: Entry): Promise<Buffer> {
+  if (!entry.canDecodeFileData()) throw invalid(`uses the compression method ${entry.compressionMethod}`);
+  if (entry.uncompressedSize > fileBytesMax) throw invalid("has a member that is too large; unpack it first");
+  const content = await zip.openReadStreamPromise(entry).then(buffer).catch(damaged);
+  if (crc32(content) !== entry.crc32) throw invalid("is damaged (wrong checksum)");
   return content;
+}
+
+function damaged(error: unknown): never {
+  throw invalid(`is incomplete or damaged (${messageOf(error)})`);
 }
 
 function invalid(what: string): AppError {

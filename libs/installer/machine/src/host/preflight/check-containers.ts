@@ -3,14 +3,12 @@ import { type Distribution, installAdvice } from "@keelson/components";
 import type { ContainerFacts } from "./facts.ts";
 import { fatal, type Finding, warning } from "./finding.ts";
 
-type Version = readonly [major: number, minor: number];
-
 /** That of RHEL 8. */
-const kernelMin: Version = [4, 18];
+const kernelMin = "4.18";
 /** What upstream requires for kube-proxy's nftables mode. */
-const kernelAdvised: Version = [5, 13];
+const kernelAdvised = "5.13";
 /** The first that serves CRI v1. */
-const containerdMin: Version = [1, 6];
+const containerdMin = "1.6";
 
 /** Each with its option in the kernel's configuration. */
 const kernelModules = {
@@ -66,11 +64,11 @@ function* checkKernel(facts: ContainerFacts, { distribution }: Host): Iterable<F
   const { kernelRelease } = facts;
   const remedy = `${upgradeKernel[distribution]}, then reboot`;
   if (isOlder(kernelRelease, kernelMin))
-    yield fatal("KernelVersion", `Linux ${kernelRelease} is too old; ${kernelMin.join(".")} is the minimum: ${remedy}`);
+    yield fatal("KernelVersion", `Linux ${kernelRelease} is too old; ${kernelMin} is the minimum: ${remedy}`);
   else if (isOlder(kernelRelease, kernelAdvised))
     yield warning(
       "KernelVersion",
-      `Linux ${kernelRelease} may lack nftables features; ${kernelAdvised.join(".")} or later is advised: ${remedy}`,
+      `Linux ${kernelRelease} may lack nftables features; ${kernelAdvised} or later is advised: ${remedy}`,
     );
   const missing = Object.entries(kernelModules).flatMap(([name, option]) =>
     lacksModule(facts, name, option) ? [name] : [],
@@ -152,7 +150,7 @@ function* checkRuntime(facts: ContainerFacts, { distribution, criSocket }: Host)
   if (version !== undefined && isOlder(version, containerdMin))
     yield fatal(
       "ContainerRuntime",
-      `containerd ${version} is too old; ${containerdMin.join(".")} is the minimum: ${installAdvice(distribution, ["containerd"])}`,
+      `containerd ${version} is too old; ${containerdMin} is the minimum: ${installAdvice(distribution, ["containerd"])}`,
     );
   if (criProblem === undefined) return;
   const start = distribution === "alpine" ? "rc-service containerd start" : "systemctl enable --now containerd";
@@ -163,7 +161,7 @@ function* checkRuntime(facts: ContainerFacts, { distribution, criSocket }: Host)
   );
 }
 
-function isOlder(version: string, [major, minor]: Version): boolean {
-  const [ownMajor = 0, ownMinor = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
-  return ownMajor < major || (ownMajor === major && ownMinor < minor);
+/** Distributions append to a version freely, as in 3.10.0-1160.el7 and 1.4.13~ds1, so these are not semantic versions. */
+function isOlder(version: string, minimum: string): boolean {
+  return version.localeCompare(minimum, "en", { numeric: true }) < 0;
 }
