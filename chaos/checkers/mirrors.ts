@@ -1,7 +1,7 @@
 // Mirrors of the change feed: each must come to equal the cluster, and must never apply a change to another version than
 // the one which that change replaced.
 import { fieldAt, jsonEqual, type JsonObject, textAt } from "@keelson/api";
-import type { FeedEvent } from "@keelson/history/feed-events";
+import type { FeedEvent } from "@keelson/change-feed/events";
 
 /** A consumer that keeps its state and its position while it is stopped. */
 export type Mirror = {

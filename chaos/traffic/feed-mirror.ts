@@ -1,7 +1,7 @@
 // A mirror of a relay's stream that reads it with `followNats`, as a user's program does.
 import type { JsonObject } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
-import { followNats, type FollowNatsOptions } from "../../services/cli/src/feed/mod.ts";
+import { followNats, type FollowNatsOptions } from "../../libs/history/change-feed/src/library/mod.ts";
 import { type Mirror, MirrorState } from "../checkers/mirrors.ts";
 
 export class FeedMirror implements Mirror {

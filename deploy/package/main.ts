@@ -15,7 +15,7 @@ import { dashboardModulesFile } from "./sbom.ts";
 const output = join(checkout, "dist");
 /** The entry modules of `keelson/client`, `keelson/feed` and `keelson/testing`, without their ending. */
 const client = join(output, "libs/store/client/src/mod");
-const feed = join(output, "services/cli/src/feed/mod");
+const feed = join(output, "libs/history/change-feed/src/library/mod");
 const testing = join(output, "libs/testing/cluster/src/mod");
 /** The launcher reads this table, to install what nodes need. */
 const nodePrograms = join(output, "libs/installer/components/src/containerd/node-programs.json");

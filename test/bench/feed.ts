@@ -9,7 +9,7 @@ import { Worker } from "node:worker_threads";
 import { streamName } from "@keelson/eventlog";
 import { decodeEnvelope } from "@keelson/wire";
 import { connect as connectToNats, type NatsConnection, nkeyAuthenticator } from "nats";
-import { type FeedEvent, follow } from "../../services/cli/src/feed/mod.ts";
+import { type FeedEvent, follow } from "../../libs/history/change-feed/src/library/mod.ts";
 import { eventually, keelson, type LocalCluster, startLocalCluster } from "../e2e/local-cluster.ts";
 import { cpuSeconds } from "../harness/process-usage.ts";
 import { adminKeys, type ApiClient, connect } from "./apiserver/client.ts";

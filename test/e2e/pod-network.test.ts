@@ -12,10 +12,10 @@ import {
   type Node,
   type Pod,
 } from "@keelson/api";
+import { createMemoryApi } from "@keelson/memory-api";
 import type { ProgramResult } from "@keelson/ports";
 import { createScope, type Service } from "@keelson/process";
 import { createPodNetworkService } from "@keelson/service-pod-network";
-import { createMemoryApi } from "@keelson/control/memory-api";
 import { silentTelemetry } from "@keelson/sim";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { addPod, cniFolder, type PortMapping } from "../fixtures/packets/cni.ts";

@@ -14,7 +14,7 @@ import {
 } from "@keelson/adapters/node";
 import { createMetrics } from "@keelson/adapters/telemetry";
 import { podNetworkReadyReason, resources } from "@keelson/api";
-import { fetchReport, followAvoidedNodes } from "@keelson/control/avoided-nodes";
+import { fetchReport, followAvoidedNodes } from "@keelson/avoided-nodes";
 import { writeAssets } from "@keelson/envtest/assets";
 import { createScope, type Service } from "@keelson/process";
 import { createProxyService, NftFilter, parseProxyConfig } from "@keelson/service-kube-proxy";

@@ -1,8 +1,8 @@
 // Compares `plan` and `why` with the real cert-manager. Its issuers here sign locally.
 import type { JsonObject } from "@keelson/api";
-import type { Report as Diagnosis } from "@keelson/history/examine";
 import type { Report } from "@keelson/plan/report";
 import { deployment, type Manifest, manifest, mounting } from "@keelson/plan/testing";
+import type { Report as Diagnosis } from "@keelson/why/examine";
 import { type Environment, type Outcome, stepMsMax } from "./environment.ts";
 
 const issuer = (name: string, spec: JsonObject): Manifest => manifest("cert-manager.io/v1 Issuer", name, { spec });

@@ -1,10 +1,10 @@
 // Tests that the in-memory API server behaves like the real one: the same random sequence of calls gives the same
 // results and leaves the same objects.
-import { createMemoryApi } from "@keelson/control/memory-api";
 import { expect, test } from "vitest";
 import { type ObjectLike, resources, type ResourceType } from "@keelson/api";
 import { createPrng, type Prng, text, utf8 } from "@keelson/base";
 import { type ApiClient, type ApiOutcome, createApiClient } from "@keelson/control";
+import { createMemoryApi } from "@keelson/memory-api";
 import type { HttpClient } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";
 import { createTestServer, type TestServer } from "../../services/apiserver/src/testing/test-server.ts";

@@ -2,7 +2,7 @@
 // makes every pod ready one second after it appears and lets terminating pods go.
 import { formatTime, keyOf, resources, type ControllerSpec, type Deployment, type Pod } from "@keelson/api";
 import { createPrng } from "@keelson/base";
-import { createMemoryApi, type MemoryApi } from "@keelson/control/memory-api";
+import { createMemoryApi, type MemoryApi } from "@keelson/memory-api";
 import type { OwnedScope } from "@keelson/ports";
 import {
   createDecisionLog,

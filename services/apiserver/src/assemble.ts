@@ -1,8 +1,8 @@
 // Wires together the shared parts of a running server. Tests supply their own store.
 import type { KindTable } from "@keelson/api";
+import type { EtcdClient } from "@keelson/etcd-client";
 import { History } from "@keelson/history";
 import type { UserInfo } from "@keelson/rest";
-import type { EtcdClient } from "@keelson/feeds";
 import { createAdmission } from "./admission/admission.ts";
 import { admissionPlugins, readPluginSettings } from "./admission/plugins.ts";
 import { createAggregation } from "./aggregation/aggregation.ts";

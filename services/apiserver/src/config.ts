@@ -1,7 +1,7 @@
 // Flags of keelson-apiserver: upstream's names where the meaning is the same, plus the event log's. flags/unsupported.ts
 // has the rest of upstream's, and unknown flags are errors.
 import { ipFamily } from "@keelson/api";
-import { nodeProxyAddressOf, nodeProxyFlags } from "@keelson/control/avoided-nodes";
+import { nodeProxyAddressOf, nodeProxyFlags } from "@keelson/avoided-nodes";
 import type { ClientTls, TlsMaterial } from "@keelson/ports";
 import {
   type ComponentDescription,

@@ -18,9 +18,9 @@ import {
   type BaseWorld,
 } from "@keelson/adapters/node";
 import { writeWhole } from "@keelson/adapters/whole-file";
+import { followAvoidedNodes } from "@keelson/avoided-nodes";
 import { must } from "@keelson/base";
-import { followAvoidedNodes } from "@keelson/control/avoided-nodes";
-import { createNamedClient, traceStoreClient } from "@keelson/feeds";
+import { createNamedClient, traceStoreClient } from "@keelson/etcd-client";
 import { watchCertificates } from "@keelson/process";
 import { parseTokenFile } from "./auth/authenticate.ts";
 import type { ApiserverConfig } from "./config.ts";

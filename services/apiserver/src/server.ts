@@ -1,6 +1,6 @@
 // Every part of a running API server. Only the composition root uses this type; other files declare the parts they need.
 import type { KindTable } from "@keelson/api";
-import type { EtcdClient } from "@keelson/feeds";
+import type { EtcdClient } from "@keelson/etcd-client";
 import type { History, RecordingStatus } from "@keelson/history";
 import type { Admission } from "./admission/admission.ts";
 import type { AdmissionManifests } from "./admission/manifests.ts";

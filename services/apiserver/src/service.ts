@@ -1,6 +1,7 @@
 // The API server as a service: store client, watch cache, HTTP, system objects.
+import { createEtcdClient } from "@keelson/etcd-client";
+import type { Follower } from "@keelson/eventlog-loops";
 import type { HttpListener, TlsMaterial } from "@keelson/ports";
-import { createEtcdClient, type Follower } from "@keelson/feeds";
 import type { Service } from "@keelson/process";
 import type { UserInfo } from "@keelson/rest";
 import { runPolicyStatusController } from "./admission/policy-status.ts";

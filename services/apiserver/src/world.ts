@@ -1,7 +1,7 @@
 // The API server's injected dependencies, built by `main.ts` or by the simulator.
 import type { CertificateRequest } from "@keelson/api";
-import type { Avoidance } from "@keelson/control/avoided-nodes";
-import type { EtcdClient } from "@keelson/feeds";
+import type { Avoidance } from "@keelson/avoided-nodes";
+import type { EtcdClient } from "@keelson/etcd-client";
 import type {
   Ciphers,
   Clock,

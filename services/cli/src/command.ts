@@ -1,6 +1,6 @@
 // The type of a `keelson` sub-command, and its access to the environment and output streams.
-import type { UndoPlan } from "@keelson/history";
 import type { FlagSpec } from "@keelson/process";
+import type { UndoPlan } from "@keelson/undo";
 import type { ClusterName } from "./history/cluster-name.ts";
 
 export type CommandContext = {

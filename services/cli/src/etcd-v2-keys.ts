@@ -3,7 +3,7 @@
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { createNodeNames } from "@keelson/adapters/node";
 import { AppError, concatBytes, text } from "@keelson/base";
-import { resolveTargets, type Target } from "@keelson/feeds";
+import { resolveTargets, type Target } from "@keelson/etcd-client";
 import type { TlsMaterial } from "@keelson/ports";
 import { readTls, type StoreAccess } from "./store-access.ts";
 

@@ -4,7 +4,7 @@ import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock, createNodeNames } from "@keelson/adapters/node";
 import { fileError } from "@keelson/backup";
 import { AppError } from "@keelson/base";
-import { BalancedChannel, type Credentials } from "@keelson/feeds";
+import { BalancedChannel, type Credentials } from "@keelson/etcd-client";
 import type { RpcChannel, TlsMaterial } from "@keelson/ports";
 import type { FlagSpec } from "@keelson/process";
 

@@ -1,8 +1,8 @@
 // Entry point of keelson-cloud-controller-manager.
 import { existsSync } from "node:fs";
-import { runLeader } from "@keelson/adapters/leader";
 import { createNodePrograms } from "@keelson/adapters/node";
 import { writeWhole } from "@keelson/adapters/whole-file";
+import { runLeader } from "@keelson/control/run-leader";
 import { cloudControllerManagerHelp, parseCloudControllerManagerConfig } from "./config.ts";
 import { localProvider } from "./local/provider.ts";
 import { createCloudControllerManagerService } from "./service.ts";

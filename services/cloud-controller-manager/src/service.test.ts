@@ -1,9 +1,9 @@
 // Runs the four controllers with the local provider in virtual time, on an API server and a host in memory.
-import { createMemoryApi } from "@keelson/control/memory-api";
 import { expect, onTestFinished, test } from "vitest";
 import { addressSourceOf, cloudNode, loadBalancerIpsOf, type Node, resources, type Service } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { createInformers } from "@keelson/control";
+import { createMemoryApi } from "@keelson/memory-api";
 import type { Programs } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";

@@ -1,8 +1,8 @@
 // Entry point of keelson-controller-manager.
 import { createNodeCiphers } from "@keelson/adapters/ciphers";
 import { createCertificateAuthority } from "@keelson/adapters/identity";
-import { runLeader } from "@keelson/adapters/leader";
 import { createNodeSecrets, sha256Hex } from "@keelson/adapters/node";
+import { runLeader } from "@keelson/control/run-leader";
 import { LiveFiles, watchCertificates } from "@keelson/process";
 import { controllerManagerHelp, parseControllerManagerConfig } from "./config.ts";
 import { createControllerManagerService } from "./service.ts";

@@ -1,8 +1,8 @@
 // Flags of keelson-dns.
 import { ipFamily, parseCidr } from "@keelson/api";
+import { nodeProxyAddressOf, nodeProxyFlags } from "@keelson/avoided-nodes";
 import type { DatagramPeer } from "@keelson/ports";
 import { clientFlags, parseClientFlags } from "@keelson/control";
-import { nodeProxyAddressOf, nodeProxyFlags } from "@keelson/control/avoided-nodes";
 import { flagsHelp, type FlagSpec } from "@keelson/process";
 import { serversMax } from "./limits.ts";
 import { parseServer } from "./servers.ts";

@@ -8,9 +8,9 @@ import {
   interfaceAddresses,
   runMain,
 } from "@keelson/adapters/node";
+import { followAvoidedNodes } from "@keelson/avoided-nodes";
 import { productVersion } from "@keelson/base";
 import { type ApiClient, createApiClient, followKubeconfig } from "@keelson/control";
-import { followAvoidedNodes } from "@keelson/control/avoided-nodes";
 import { dnsHelp, parseDnsConfig } from "./config.ts";
 import { followServers } from "./servers.ts";
 import { createDnsService } from "./service.ts";

@@ -1,6 +1,7 @@
 // The cluster DNS service: watches Services and EndpointSlices, serves their records, and publishes itself as Service
 // kube-dns. While the API server is unavailable it serves from its cache.
 import { type EndpointSlice, resources, type Service as ServiceObject } from "@keelson/api";
+import type { Avoidance } from "@keelson/avoided-nodes";
 import { createPrng, toHex } from "@keelson/base";
 import {
   Answerer,
@@ -25,7 +26,6 @@ import type {
   Telemetry,
 } from "@keelson/ports";
 import { type ApiClient, createInformers, type Informers, publish, type Publisher } from "@keelson/control";
-import type { Avoidance } from "@keelson/control/avoided-nodes";
 import type { Service } from "@keelson/process";
 import { Clients } from "./clients.ts";
 import type { DnsConfig } from "./config.ts";

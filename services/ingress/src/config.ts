@@ -1,7 +1,7 @@
 // Flags of keelson-ingress.
 import { ipFamily } from "@keelson/api";
+import { nodeProxyAddressOf, nodeProxyFlags } from "@keelson/avoided-nodes";
 import { clientFlags, parseClientFlags } from "@keelson/control";
-import { nodeProxyAddressOf, nodeProxyFlags } from "@keelson/control/avoided-nodes";
 import { flagsHelp, type FlagSpec } from "@keelson/process";
 import type { PortRange } from "./gateway/sockets.ts";
 

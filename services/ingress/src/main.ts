@@ -1,10 +1,10 @@
 // Entry point of keelson-ingress.
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { createNodeNetProbe, createNodeSecrets, runMain } from "@keelson/adapters/node";
-import { createNodeHttpRelay } from "@keelson/adapters/relay";
+import { createNodeHttpRelay } from "@keelson/adapters/reverse-proxy";
+import { followAvoidedNodes } from "@keelson/avoided-nodes";
 import { productVersion } from "@keelson/base";
 import { createApiClient, followKubeconfig } from "@keelson/control";
-import { followAvoidedNodes } from "@keelson/control/avoided-nodes";
 import { createCa, issueCertificate, type KeyPair } from "@keelson/pki";
 import { ingressHelp, parseIngressConfig } from "./config.ts";
 import { createIngressService } from "./service.ts";

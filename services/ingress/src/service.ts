@@ -11,6 +11,7 @@ import {
   type Service as ServiceObject,
   specialRangeOf,
 } from "@keelson/api";
+import type { Avoidance } from "@keelson/avoided-nodes";
 import { createPrng, toHex } from "@keelson/base";
 import type {
   Clock,
@@ -32,7 +33,6 @@ import {
   publish,
   type Publisher,
 } from "@keelson/control";
-import type { Avoidance } from "@keelson/control/avoided-nodes";
 import type { Service } from "@keelson/process";
 import { AnnotationEvents } from "./annotation-events.ts";
 import type { IngressConfig } from "./config.ts";

@@ -2,10 +2,10 @@
 // takes, and that every wait is bounded. Uses virtual time, and an in-memory API and packet filter.
 import { resources, type EndpointSlice, type Service } from "@keelson/api";
 import { createPrng } from "@keelson/base";
+import { createMemoryApi, type MemoryApi } from "@keelson/memory-api";
 import type { Clock, OwnedScope } from "@keelson/ports";
 import { createInformers } from "@keelson/control";
 import { createScope } from "@keelson/process";
-import { createMemoryApi, type MemoryApi } from "@keelson/control/memory-api";
 import { createMemoryNft, createVirtualClock, silentTelemetry, type MemoryNft, type VirtualClock } from "@keelson/sim";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { Departures, type Departure } from "./departures.ts";

@@ -3,7 +3,7 @@
 import { resources } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { createInformers } from "@keelson/control";
-import { createMemoryApi } from "@keelson/control/memory-api";
+import { createMemoryApi } from "@keelson/memory-api";
 import { createScope } from "@keelson/process";
 import { createMemoryNft, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, it, onTestFinished } from "vitest";

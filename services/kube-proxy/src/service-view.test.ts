@@ -2,8 +2,8 @@
 import { resources, type Service } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { createInformers } from "@keelson/control";
+import { createMemoryApi } from "@keelson/memory-api";
 import { createScope } from "@keelson/process";
-import { createMemoryApi } from "@keelson/control/memory-api";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, it } from "vitest";
 import { ServiceView } from "./service-view.ts";

@@ -2,10 +2,10 @@
 import { hash } from "node:crypto";
 import { resources, type EventNote, type Node } from "@keelson/api";
 import { createPrng } from "@keelson/base";
+import { createMemoryApi } from "@keelson/memory-api";
 import type { FileTree, RpcClient, RpcRegistration, RpcServer } from "@keelson/ports";
 import { RpcError, rpcStatus, unary } from "@keelson/ports";
 import { createScope } from "@keelson/process";
-import { createMemoryApi } from "@keelson/control/memory-api";
 import { createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { pluginregistration } from "@keelson/wire/plugins";
 import { makeDirectories, parentOf } from "../src/volumes/directories.ts";

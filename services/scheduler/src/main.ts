@@ -1,6 +1,6 @@
 // Entry point of keelson-scheduler.
-import { runLeader } from "@keelson/adapters/leader";
 import { readTextFile } from "@keelson/adapters/node";
+import { runLeader } from "@keelson/control/run-leader";
 import { parseSchedulerConfig, schedulerHelp } from "./config.ts";
 import { createSchedulerService } from "./service.ts";
 

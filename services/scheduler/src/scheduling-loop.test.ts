@@ -2,7 +2,7 @@
 import { resources, type Node, type Pod } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { type ApiClient, createDecisionLog, createInformers } from "@keelson/control";
-import { createMemoryApi } from "@keelson/control/memory-api";
+import { createMemoryApi } from "@keelson/memory-api";
 import { createScope } from "@keelson/process";
 import { defaultProfile, SchedulingQueue } from "@keelson/scheduling";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";

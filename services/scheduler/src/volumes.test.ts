@@ -11,8 +11,8 @@ import {
   type StorageClass,
 } from "@keelson/api";
 import { createPrng } from "@keelson/base";
-import { createMemoryApi, type MemoryApi } from "@keelson/control/memory-api";
 import { localPathProvisioner, persistentVolumeBinder } from "@keelson/controllers";
+import { createMemoryApi, type MemoryApi } from "@keelson/memory-api";
 import type { OwnedScope } from "@keelson/ports";
 import {
   createDecisionLog,

@@ -1,6 +1,7 @@
 // The store service: starts one member, serves it, and shuts it down without losing anything: it rejects new requests,
 // transfers leadership, ends streams, and closes the WAL and the database.
 import { AppError, must, utf8 } from "@keelson/base";
+import { createEventPublisher } from "@keelson/eventlog-loops";
 import type {
   EventBus,
   HttpHandler,
@@ -10,7 +11,6 @@ import type {
   RpcRegistration,
   Secrets,
 } from "@keelson/ports";
-import { createEventPublisher } from "@keelson/feeds";
 import { createRpcPeerTransport, describeCluster, meterTransport, type PeerChannels } from "@keelson/replication";
 import { LiveTls, type Service, type TlsFiles, watchCertificates } from "@keelson/process";
 import { countTotal } from "./member/running-total.ts";

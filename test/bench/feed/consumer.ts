@@ -2,7 +2,7 @@
 // It posts "ready", and then the wall-clock time at which each of the next updates arrived.
 import { parentPort, workerData } from "node:worker_threads";
 import { connect } from "nats";
-import { type FeedEvent, follow } from "../../../services/cli/src/feed/mod.ts";
+import { type FeedEvent, follow } from "../../../libs/history/change-feed/src/library/mod.ts";
 
 export type Source = { readonly natsUrl: string } | { readonly kubeconfig: string | undefined };
 

@@ -1,9 +1,9 @@
 // The writes to the store of an idle cluster: its revisions with their keys and writers, and the Raft log entries,
 // which include those that create no revision.
 import { text } from "@keelson/base";
+import type { WriteCause } from "@keelson/etcd-client";
 import type { ClusterReport } from "@keelson/supervisor";
 import { connect, type StoreClient } from "@keelson/client";
-import type { WriteCause } from "@keelson/feeds";
 import { etcdserverpb, storepb } from "@keelson/wire";
 
 /** More are not answered at once. */

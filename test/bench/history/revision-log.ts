@@ -1,7 +1,7 @@
 // The store of the generated month: it numbers the writes, and keeps the live keys and the revisions not yet taken.
 import type { ArchivedRevision } from "@keelson/archive";
 import type { Prng } from "@keelson/base";
-import type { WriteCause } from "@keelson/feeds";
+import type { WriteCause } from "@keelson/etcd-client";
 import { mvccpb } from "@keelson/wire";
 import { uuid } from "./objects.ts";
 

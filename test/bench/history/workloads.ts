@@ -1,7 +1,7 @@
 // What people and controllers write in the generated month: rollouts, runs of CronJobs, and their Events. A story
 // yields the seconds until its next step.
 import { createPrng, type Prng } from "@keelson/base";
-import type { WriteCause } from "@keelson/feeds";
+import type { WriteCause } from "@keelson/etcd-client";
 import * as objects from "./objects.ts";
 import { hex, type Meta, type PodState, type Template } from "./objects.ts";
 import type { RevisionLog } from "./revision-log.ts";

@@ -4,8 +4,8 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Report } from "@keelson/history/examine";
 import { ownModulesFlag } from "@keelson/supervisor";
+import type { Report } from "@keelson/why/examine";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { isRight, type Outcome, outcomeOfReport, worseOf } from "../../judges/history/incidents/outcome.ts";
 import { common, type Manifest } from "../../judges/history/stories/story.ts";

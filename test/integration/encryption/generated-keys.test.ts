@@ -17,7 +17,7 @@ import {
   unfinishedEncryption,
 } from "@keelson/components/encryption";
 import type { ApiClient } from "@keelson/control";
-import { prefixRange } from "@keelson/feeds";
+import { prefixRange } from "@keelson/etcd-client";
 import { createMemoryDisk, createVirtualClock } from "@keelson/sim";
 import { expect, onTestFinished, test } from "vitest";
 import { createTestServer } from "../../../services/apiserver/src/testing/test-server.ts";

@@ -1,9 +1,9 @@
 // One fault-injection run: a synthetic store publishes at a steady rate through real NATS servers, while full and
 // filtered followers check every revision. At the end all must be complete and back on the live stream.
+import { createEventPublisher, type EventPublisherStatus } from "@keelson/eventlog-loops";
 import type { EventBus } from "@keelson/ports";
 import { createNatsEventBus } from "@keelson/adapters";
 import { streamName } from "@keelson/eventlog";
-import { createEventPublisher, type EventPublisherStatus } from "@keelson/feeds";
 import type { NatsUserClass } from "@keelson/components";
 import { filteredReader, fullReader, type CheckedReader, type ProofWorld } from "./readers.ts";
 import type { NatsFixture } from "./servers.ts";

@@ -1,8 +1,8 @@
 // Followers that check everything they are given: nothing missing, nothing twice, nothing out of order, nothing
 // altered. The first violation is kept with its numbers.
 import { compareBytes } from "@keelson/base";
+import { createFollower, createResourceFeed, type FollowerStatus } from "@keelson/eventlog-loops";
 import type { Clock, Entropy, EventBus, Scope, Telemetry } from "@keelson/ports";
-import { createFollower, createResourceFeed, type FollowerStatus } from "@keelson/feeds";
 import type { RevisionRecord } from "@keelson/wire";
 import type { SyntheticStore } from "./synthetic-store.ts";
 

@@ -1,7 +1,7 @@
 // A stand-in for the store in event log proofs: it makes revisions at a steady rate, offers them to a publisher and
 // serves the same history as a repair source. What revision r contains follows from r, so every reader can check it.
 import { createPrng, utf8 } from "@keelson/base";
-import { type EventSource, type RepairSource, everyResource } from "@keelson/feeds";
+import { type EventSource, everyResource, type RepairSource } from "@keelson/eventlog-loops";
 import { resourceOfKey, type RevisionEvent, type RevisionRecord } from "@keelson/wire";
 
 const plainResources = ["pods", "minions", "leases", "configmaps", "services/specs", "secrets"] as const;

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { createNodeClock, createNodeEntropy, openEventBus } from "@keelson/adapters";
 import { must, text, utf8 } from "@keelson/base";
 import { findNatsServer } from "@keelson/components";
-import { createFollower, createStoreRepairSource } from "@keelson/feeds";
+import { createFollower, createStoreRepairSource } from "@keelson/eventlog-loops";
 import { createCa, issueCertificate } from "@keelson/pki";
 import type { EventBus, Logger } from "@keelson/ports";
 import { createScope, type EventLogAccess } from "@keelson/process";

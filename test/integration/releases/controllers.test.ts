@@ -3,7 +3,7 @@ import { createMetrics } from "@keelson/adapters/telemetry";
 import { type EventNote, resources } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { type ApiClient, createInformers } from "@keelson/control";
-import { createMemoryApi } from "@keelson/control/memory-api";
+import { createMemoryApi } from "@keelson/memory-api";
 import { createScope } from "@keelson/process";
 import { parseControllerManagerConfig, prepareControllers } from "@keelson/service-controller-manager";
 import { parseSchedulerConfig } from "@keelson/service-scheduler";

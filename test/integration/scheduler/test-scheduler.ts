@@ -3,7 +3,7 @@ import { createMetrics } from "@keelson/adapters/telemetry";
 import { type ControllerSpec, type Node, type ObjectLike, type Pod, resources, type ResourceType } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { type ApiClient, createDecisionLog, createInformers, declareInformers, runController } from "@keelson/control";
-import { createMemoryApi } from "@keelson/control/memory-api";
+import { createMemoryApi } from "@keelson/memory-api";
 import type { HttpClient } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";

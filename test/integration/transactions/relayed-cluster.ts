@@ -2,7 +2,7 @@
 // delay one transaction, and act in between. The store offers only etcd's API, so the client has no session.
 import { createPrng, text } from "@keelson/base";
 import { checkTxn, txnOpsMaxDefault } from "@keelson/etcd";
-import { createEtcdClient } from "@keelson/feeds";
+import { createEtcdClient } from "@keelson/etcd-client";
 import { type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";
 import { etcdserverpb, mvccpb, type RevisionRecord } from "@keelson/wire";

@@ -1,6 +1,6 @@
 // Proves that the checker of mirrors finds each way in which a mirror can be wrong, and nothing in a right one.
 import type { JsonObject } from "@keelson/api";
-import type { FeedEvent } from "@keelson/history/feed-events";
+import type { FeedEvent } from "@keelson/change-feed/events";
 import { expect, test } from "vitest";
 import { differences, MirrorState } from "../../../chaos/checkers/mirrors.ts";
 

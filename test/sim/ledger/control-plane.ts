@@ -3,7 +3,7 @@ import type { JsonObject } from "@keelson/api";
 import { text } from "@keelson/base";
 import { connectThrough } from "@keelson/client/with-ports";
 import { ApiTransport, type ClientConfig, createApiClient, parseKubeconfig } from "@keelson/control";
-import type { WriteCause } from "@keelson/feeds";
+import type { WriteCause } from "@keelson/etcd-client";
 import { refOfKey } from "@keelson/history";
 import { changeOfRecord, type LedgerChange, type LedgerOptions } from "@keelson/operator-chaos";
 import type { EventBus, Names } from "@keelson/ports";

@@ -4,7 +4,7 @@ import type { PlantedBug } from "./planted-bug.ts";
 
 type Preset = Partial<LedgerSimOptions>;
 
-const transactions = "libs/store/feeds/src/etcd-client/transactions.ts";
+const transactions = "libs/store/etcd-client/src/transactions.ts";
 const duplicateFilter = "libs/store/etcd/src/sessions/duplicate-filter.ts";
 const sessionTable = "libs/store/etcd/src/sessions/session-table.ts";
 
@@ -103,7 +103,7 @@ const bugs: readonly Omit<Extract<PlantedBug, { readonly finder: "ledger" }>, "f
   {
     name: "unconditional-reservation",
     what: "a Service's transaction does not compare its reservations",
-    file: "libs/store/feeds/src/etcd-client/writes.ts",
+    file: "libs/store/etcd-client/src/writes.ts",
     find: "compare.push(compareFor(condition));",
     replace: ";",
     narrow: { ...slowWrites, workloads: ["services"] },

@@ -1,8 +1,8 @@
 // The programs that keep a mirror of the store through all recoveries: a consumer of the change feed, and a client that
 // lists and watches as etcd's manual says. Each keeps its position while it is away, and resumes from there.
 import { must, text } from "@keelson/base";
-import { createEtcdClient } from "@keelson/feeds";
-import { followLines, storeSource } from "@keelson/history";
+import { followLines, storeSource } from "@keelson/change-feed";
+import { createEtcdClient } from "@keelson/etcd-client";
 import { type OwnedScope, RpcError, type Scope } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { silentTelemetry } from "@keelson/sim";

@@ -1,7 +1,8 @@
 // Full followers of the event log, as API servers have them: they must deliver every revision once, in order, with
 // the content that the members agreed on, whatever the bus does.
 import { must, text } from "@keelson/base";
-import { type ChannelRotation, createFollower, createStoreRepairSource, type Follower } from "@keelson/feeds";
+import type { ChannelRotation } from "@keelson/etcd-client";
+import { createFollower, createStoreRepairSource, type Follower } from "@keelson/eventlog-loops";
 import { createScope } from "@keelson/process";
 import { silentTelemetry, type SimBusServers } from "@keelson/sim";
 import { etcdserverpb } from "@keelson/wire";

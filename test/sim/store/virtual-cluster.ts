@@ -3,14 +3,8 @@ import { AppError, assert, createPrng, utf8 } from "@keelson/base";
 import type { Clock, Disk, DiskFile, Entropy, StoragePressure } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import type { Member } from "@keelson/replication";
-import {
-  createMemoryDisk,
-  createMemoryPeerNetwork,
-  createVirtualClock,
-  MemoryStorage,
-  type MemoryDisk,
-  silentTelemetry,
-} from "@keelson/sim";
+import { createMemoryPeerNetwork } from "@keelson/replication/memory-peers";
+import { createMemoryDisk, createVirtualClock, type MemoryDisk, MemoryStorage, silentTelemetry } from "@keelson/sim";
 import { etcdserverpb } from "@keelson/wire";
 import { startStoreNode, type StoreNode } from "@keelson/service-store/member";
 

@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { folderOfPackage, packageRoot } from "./layers.ts";
+import { fileOfEntry, packageRoot } from "./layers.ts";
 import { readSources, repository, resolveRelative } from "./sources.ts";
 
 type Manifest = Partial<
@@ -83,16 +83,9 @@ function shippedPackages(): ReadonlySet<string> {
   for (const path of reached) {
     for (const specifier of sources.get(path)?.imports ?? []) {
       if (specifier.startsWith(".")) reached.add(resolveRelative(path, specifier));
-      else if (specifier.startsWith("@keelson/")) reached.add(workspaceFile(specifier));
+      else if (specifier.startsWith("@keelson/")) reached.add(fileOfEntry(specifier));
       else if (!specifier.startsWith("node:")) packages.add(/^(@[^/]+\/)?[^/]+/.exec(specifier)?.[0] ?? specifier);
     }
   }
   return packages;
-}
-
-function workspaceFile(specifier: string): string {
-  const folder = folderOfPackage(specifier);
-  const text = readFileSync(join(repository, folder, "package.json"), "utf8");
-  const { exports } = JSON.parse(text) as { readonly exports: Readonly<Record<string, string>> };
-  return join(folder, exports[specifier.replace(/^@keelson\/[^/]+/, ".")] ?? "");
 }

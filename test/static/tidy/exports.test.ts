@@ -1,12 +1,11 @@
 // Proves that the product exports nothing that nobody imports, and keeps no names for old programs.
-import { readFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename } from "node:path";
 import { expect, test } from "vitest";
-import { folderOfPackage } from "./layers.ts";
-import { isGenerated, isTest, readSources, repository, resolveRelative, type Source } from "./sources.ts";
+import { fileOfEntry } from "./layers.ts";
+import { isGenerated, isTest, readSources, resolveRelative, type Source } from "./sources.ts";
 
 /** Users' programs import these: `keelson/client`, `keelson/feed` and `keelson/testing`. */
-const publicEntries = /^libs\/(store\/client|testing\/cluster)\/src\/mod\.ts$|\/feed\/mod\.ts$/;
+const publicEntries = /^libs\/(store\/client|testing\/cluster)\/src\/mod\.ts$|\/change-feed\/src\/library\/mod\.ts$/;
 
 const sources = readSources();
 const product = sources.filter(
@@ -67,9 +66,5 @@ function namesIn(list: string): readonly (readonly string[])[] {
 }
 
 function fileOf(importer: string, specifier: string): string {
-  if (specifier.startsWith(".")) return resolveRelative(importer, specifier);
-  const folder = folderOfPackage(specifier);
-  if (folder === "") return specifier;
-  const { exports } = JSON.parse(readFileSync(join(repository, folder, "package.json"), "utf8"));
-  return join(folder, exports[[".", ...specifier.split("/").slice(2)].join("/")] ?? "");
+  return specifier.startsWith(".") ? resolveRelative(importer, specifier) : fileOfEntry(specifier);
 }

@@ -1,7 +1,7 @@
 // Proves that imports only go down the layers, that packages are imported only through their entry points, and that
 // each package uses only its allowed libraries.
 import { expect, test } from "vitest";
-import { folderOfPackage, packageOf, packageRoot } from "./layers.ts";
+import { fileOfEntry, folderOfPackage, packageOf, packageRoot } from "./layers.ts";
 import { isGenerated, isTest, readSources, resolveRelative, type Source } from "./sources.ts";
 
 const sources = readSources();
@@ -63,7 +63,7 @@ function allowed(path: string, folder: string, specifier: string): boolean {
     rule: { layer: number; sameLayer?: readonly string[]; libraries?: readonly (string | RegExp)[] };
   };
   if (specifier.startsWith("@keelson/")) {
-    const target = packageOf(folderOfPackage(specifier));
+    const target = packageOf(fileOfEntry(specifier));
     if (target === undefined) return false;
     if (isAdapters(specifier) && buildsNodeWorld(path)) return true;
     if (target.rule.layer < rule.layer && !isAdapters(specifier)) return true;

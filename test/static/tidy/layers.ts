@@ -69,23 +69,52 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   "libs/apiserver/crd": { layer: 2, libraries: ["re2js"] },
   "libs/platform/process": { layer: 3, libraries: ["yaml"] },
   "libs/store/archive": { layer: 3 },
-  "libs/node/relay": { layer: 3 },
+  "libs/node/stream-proxy": { layer: 3 },
   "libs/installer/lifecycle": { layer: 3, libraries: [/^semver\//] },
   "libs/node/logs": { layer: 3, libraries: ["re2js", "tinyqueue"] },
-  // Loops have lifetimes, and controllers read what the feeds bring.
+  // It reads responses as the API client does.
+  "libs/node/avoided-nodes": { layer: 3, sameLayer: ["@keelson/process", "@keelson/control/response-body"] },
+  // Loops have lifetimes, and controllers read what the event log brings.
   "libs/store/replication": { layer: 3, sameLayer: ["@keelson/process"] },
-  "libs/store/feeds": { layer: 3, sameLayer: ["@keelson/process"] },
+  "libs/store/etcd-client": { layer: 3, sameLayer: ["@keelson/process"] },
+  "libs/store/eventlog-loops": { layer: 3, sameLayer: ["@keelson/process", "@keelson/etcd-client"] },
   "libs/kubernetes/control": {
     layer: 3,
-    sameLayer: ["@keelson/process", "@keelson/process/yaml", "@keelson/feeds"],
+    sameLayer: ["@keelson/process", "@keelson/process/yaml", "@keelson/etcd-client", "@keelson/eventlog-loops"],
     libraries: ["tinyqueue"],
   },
+  "libs/kubernetes/control/src/on-node": {
+    layer: 4,
+    sameLayer: [
+      "@keelson/adapters/http",
+      "@keelson/adapters/nats",
+      "@keelson/adapters/node",
+      "@keelson/adapters/telemetry",
+    ],
+    libraries: [/^node:/],
+  },
+  // It implements the API client's interface.
+  "libs/apiserver/memory-api": { layer: 3, sameLayer: ["@keelson/control"] },
   // The client of its API is built on the API client.
-  "libs/history/history": { layer: 3, sameLayer: ["@keelson/feeds", "@keelson/control"], libraries: ["tinyqueue"] },
+  "libs/history/history": {
+    layer: 3,
+    sameLayer: ["@keelson/etcd-client", "@keelson/control"],
+    libraries: ["tinyqueue"],
+  },
+  // These three read the history.
+  "libs/history/change-feed": {
+    layer: 3,
+    sameLayer: ["@keelson/etcd-client", "@keelson/control", "@keelson/history", "@keelson/history/client"],
+  },
+  "libs/history/undo": { layer: 3, sameLayer: ["@keelson/history"] },
+  "libs/history/why": {
+    layer: 3,
+    sameLayer: ["@keelson/control", "@keelson/history", "@keelson/history/client", "@keelson/history/redaction"],
+  },
   // It reads with the API client, and writes what the history reads.
   "libs/history/recorder": {
     layer: 3,
-    sameLayer: ["@keelson/feeds", "@keelson/control", "@keelson/history", "@keelson/history/redaction"],
+    sameLayer: ["@keelson/etcd-client", "@keelson/control", "@keelson/history", "@keelson/history/redaction"],
   },
   "libs/platform/adapters": {
     layer: 4,
@@ -107,7 +136,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   // The Raft groups and candidates of their tests.
   "libs/store/replication/test": { layer: 6, libraries: ["vitest"] },
   "libs/kubernetes/control/test": { layer: 6, libraries: ["vitest"] },
-  "libs/history/history/test": { layer: 6, libraries: [] },
+  "libs/history/change-feed/test": { layer: 6, libraries: [] },
   // Certificates for its tests.
   "libs/platform/adapters/test": { layer: 6, libraries: [/^node:/, "@peculiar/x509", "reflect-metadata", "vitest"] },
   "libs/platform/sim": { layer: 4, libraries: ["tinyqueue"] },
@@ -122,7 +151,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
     ],
     libraries: [/^node:/, "rolldown"],
   },
-  "libs/installer/pki": {
+  "libs/kubernetes/pki": {
     layer: 4,
     sameLayer: ["@keelson/adapters/whole-file"],
     libraries: [/^node:/, "yaml", "jose", "@peculiar/x509", "reflect-metadata", "lru-cache"],
@@ -145,6 +174,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   },
   // For programs of others: the store's client with the adapters it needs.
   "libs/store/client": { layer: 6, libraries: [/^node:/] },
+  "libs/history/change-feed/src/library": { layer: 6, libraries: [/^node:/] },
   services: { layer: 5 },
   // Real packets through its rules.
   "services/kubelet/test": { layer: 6, libraries: [/^node:/, "fast-check"] },
@@ -161,7 +191,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
     libraries: [/^(?:react|react-dom\/client|wouter|cmdk|uplot)$/, /^@(?:codemirror|lezer|tanstack|xterm)\//],
   },
   // Runs the API server, the controllers and the scheduler in one process.
-  "libs/history/plan": { layer: 6, libraries: [/^node:/, "diff"] },
+  "libs/preview/plan": { layer: 6, libraries: [/^node:/, "diff"] },
   "libs/installer/local": { layer: 6, libraries: [/^node:/] },
   "libs/installer/machine": { layer: 6, libraries: [/^node:/, "yaml", "lru-cache"] },
   "libs/testing": { layer: 6, libraries: [/^node:/] },
@@ -180,6 +210,17 @@ const folders = new Map(
 /** The folder of the workspace package that an import names. Empty if there is none. */
 export function folderOfPackage(specifier: string): string {
   return folders.get(specifier.split("/").slice(0, 2).join("/")) ?? "";
+}
+
+/** The file that an import of a workspace package names. Empty if there is none. */
+export function fileOfEntry(specifier: string): string {
+  const folder = folderOfPackage(specifier);
+  if (folder === "") return "";
+  const { exports } = JSON.parse(readFileSync(join(repository, folder, "package.json"), "utf8")) as {
+    readonly exports: Readonly<Record<string, string>>;
+  };
+  const file = exports[specifier.replace(/^@keelson\/[^/]+/, ".")];
+  return file === undefined ? "" : join(folder, file);
 }
 
 /** `libs/SUBSYSTEM/NAME`, `services/NAME`, or the first two parts of any other path. */

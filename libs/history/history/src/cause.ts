@@ -1,6 +1,6 @@
 // Reads the cause that is stored with a revision. Any client of the store can write one, so every field is checked.
 import { text } from "@keelson/base";
-import type { AuthorSource, WriteCause } from "@keelson/feeds";
+import type { AuthorSource, WriteCause } from "@keelson/etcd-client";
 
 const textFields = [
   "actor",

@@ -1,6 +1,6 @@
 // A change as the history API returns it.
 import { type JsonObject, textAt } from "@keelson/api";
-import type { AuthorSource } from "@keelson/feeds";
+import type { AuthorSource } from "@keelson/etcd-client";
 import { toolOf } from "./cause.ts";
 import { describeChange } from "./describe-change.ts";
 import { fieldChanges } from "./diff/field-changes.ts";

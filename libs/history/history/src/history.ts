@@ -1,5 +1,5 @@
 // A cluster's history: the store, and an index that catches up with it on demand.
-import type { EtcdClient, StoreHistory } from "@keelson/feeds";
+import type { EtcdClient, StoreHistory } from "@keelson/etcd-client";
 import { reachGainMin } from "./limits.ts";
 import { type IndexOptions, RevisionIndex, type Scanned } from "./revision-index.ts";
 

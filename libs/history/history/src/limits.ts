@@ -58,12 +58,8 @@ export const commandGapMs = 30 * 60_000;
 /** Objects in one undo. */
 export const undoObjectsMax = 5_000;
 
-/** Related objects that `why` lists for one owner, how many distinct problems it reports, and how deep it goes. */
+/** Related objects that `why` and undo list for one owner. */
 export const relatedObjectsMax = 500;
-export const waitsPerObjectMax = 4;
-export const waitDepthMax = 16;
-/** The problems in one answer. One that several others follow from counts each time. */
-export const waitsMax = 200;
 
 /** The search for copies of erased values. Beyond a limit, the answer says that it is incomplete. */
 export const copySearch = {

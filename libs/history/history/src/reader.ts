@@ -2,7 +2,7 @@
 // the caller may read. A reader and its views of earlier revisions share one budget.
 import { decodeStored, type JsonObject, type KindTable, textAt } from "@keelson/api";
 import { AppError, text, utf8 } from "@keelson/base";
-import { prefixRange, type StoreEntry, type WriteCause } from "@keelson/feeds";
+import { prefixRange, type StoreEntry, type WriteCause } from "@keelson/etcd-client";
 import { mvccpb, type storepb } from "@keelson/wire";
 import { Access, type Authorize, type CallersPast } from "./access.ts";
 import { Budget } from "./budget.ts";

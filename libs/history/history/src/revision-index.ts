@@ -2,7 +2,7 @@
 // the object's previous change and to the changes that they caused, so a query follows links and never scans for them.
 // It is derived from the store alone, and is rebuilt by scanning it.
 import { fnv32Offset, fnv32Text, text } from "@keelson/base";
-import type { WriteCause } from "@keelson/feeds";
+import type { WriteCause } from "@keelson/etcd-client";
 import type { storepb } from "@keelson/wire";
 import { causeOfKey, commandOf, isByComponent, mayBeReaction, parseCause } from "./cause.ts";
 import { type Collection, Collections } from "./index/collections.ts";

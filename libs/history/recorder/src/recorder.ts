@@ -3,7 +3,7 @@
 import type { JsonObject } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import { ApiError, discoverResources, type WatchWorld } from "@keelson/control";
-import type { EtcdClient } from "@keelson/feeds";
+import type { EtcdClient } from "@keelson/etcd-client";
 import { type ClusterIdentity, type Gap, type ObjectRef, type RecordingStatus, resourceName } from "@keelson/history";
 import type { Scope } from "@keelson/ports";
 import { Announcements } from "./announcements.ts";

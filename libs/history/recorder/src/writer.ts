@@ -2,7 +2,7 @@
 // memory: the previous version comes from the store.
 import { decodeStored, type JsonObject, objectAt, textAt } from "@keelson/api";
 import { AppError, equalBytes, keyAfter, text, utf8 } from "@keelson/base";
-import { type EtcdClient, prefixRange, type StoreEntry, type WriteCause } from "@keelson/feeds";
+import { type EtcdClient, prefixRange, type StoreEntry, type WriteCause } from "@keelson/etcd-client";
 import {
   changedPaths,
   isLease,

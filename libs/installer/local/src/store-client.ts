@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock } from "@keelson/adapters/node";
-import { createEtcdClient, type EtcdClient } from "@keelson/feeds";
+import { createEtcdClient, type EtcdClient } from "@keelson/etcd-client";
 import type { Logger } from "@keelson/ports";
 import type { Layout } from "@keelson/supervisor";
 import { storeClientUrls } from "./cluster-addresses.ts";

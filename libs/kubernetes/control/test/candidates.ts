@@ -1,7 +1,7 @@
 // Test fixture: candidates for one Lease in virtual time, sharing an in-memory API server. Each runs on its own
 // machine, which can be slow, paused or partitioned.
 import { createPrng, AppError } from "@keelson/base";
-import { createMemoryApi, type MemoryApi } from "@keelson/control/memory-api";
+import { createMemoryApi, type MemoryApi } from "@keelson/memory-api";
 import type { Clock, Lifelines, Logger, OnBeat, OwnedScope } from "@keelson/ports";
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import type { ApiClient } from "../src/client/contract.ts";

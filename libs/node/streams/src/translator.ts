@@ -1,5 +1,5 @@
 // A translator sits between a client and a server that use different protocols: bytes in, bytes out for both sides. It
-// does no buffering; libs/node/relay moves the bytes and applies backpressure.
+// does no buffering; libs/node/stream-proxy moves the bytes and applies backpressure.
 
 export interface Translator {
   /** Bytes from the client. They are only taken while `takesClient`. */

@@ -18,7 +18,7 @@ export { createNodeTelemetry } from "./telemetry/telemetry.ts";
 export { createNodeHttpClient } from "./http/client.ts";
 export { createNodeHttpServer } from "./http/server.ts";
 // HTTP reverse proxy
-export { createNodeHttpRelay } from "./relay/relay.ts";
+export { createNodeHttpRelay } from "./reverse-proxy/reverse-proxy.ts";
 // gRPC: server and client ports over @keelson/http2.
 export { createGrpcClient } from "./grpc/rpc-client.ts";
 export { createGrpcServer } from "./grpc/rpc-server.ts";

@@ -55,3 +55,4 @@ export { checkOptions, type OptionRules } from "./option-checker.ts";
 export { joinPaths } from "./join-paths.ts";
 export { scanTar } from "./tar-reader.ts";
 export { fitsTarHeader, sizeOf, tar, type TarEntry } from "./tar-writer.ts";
+export { withoutLogin } from "./url-login.ts";

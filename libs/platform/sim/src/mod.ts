@@ -13,7 +13,6 @@ export { createMemoryNft } from "./memory-nft.ts";
 // Time and peers of a group in one process.
 export type { VirtualClock } from "./virtual-clock.ts";
 export { createVirtualClock } from "./virtual-clock.ts";
-export { createMemoryPeerNetwork } from "./memory-peers.ts";
 // The kernel: events in virtual time, processes, network, disk.
 export { Scheduler } from "./scheduler.ts";
 export { SimProcess } from "./sim-process.ts";

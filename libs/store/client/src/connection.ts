@@ -2,7 +2,7 @@
 // An abort ends the caller's wait at once. It cannot call back a write, so that then fails with `store.uncertain`.
 import { readFileSync } from "node:fs";
 import { AppError, checkOptions, type Init } from "@keelson/base";
-import { BalancedChannel, type ConnectedEtcdClient, createEtcdClient, uncertain } from "@keelson/feeds";
+import { BalancedChannel, type ConnectedEtcdClient, createEtcdClient, uncertain } from "@keelson/etcd-client";
 import {
   type Clock,
   type Entropy,

@@ -1,6 +1,6 @@
 // Grants and revokes leases in a way that is safe to repeat after a lost response.
 import type { Init } from "@keelson/base";
-import { hasStatus, uncertain } from "@keelson/feeds";
+import { hasStatus, uncertain } from "@keelson/etcd-client";
 import { type Entropy, rpcStatus } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { type CallOptions, type Connection, isTransient } from "./connection.ts";

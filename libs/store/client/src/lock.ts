@@ -3,7 +3,7 @@
 // By default each attempt has a lease of its own, and ends by revoking it. So two attempts of one client exclude each other, and
 // a delayed request cannot bring a key back. shared-lease.ts gives the same for a lease of the caller.
 import { AppError, checkOptions, emptyBytes, type Init, messageOf, must, utf8 } from "@keelson/base";
-import { settlesWithin } from "@keelson/feeds";
+import { settlesWithin } from "@keelson/etcd-client";
 import { etcdserverpb } from "@keelson/wire";
 import { type CallOptions, type Connection, isTransient, onAbort } from "./connection.ts";
 import { type Data, type KeyRange, keysWithPrefix, toBytes } from "./entries.ts";

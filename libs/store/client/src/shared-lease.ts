@@ -4,7 +4,7 @@
 //   2. The request that creates the key has had no response, and takes effect after the delete. So the key is then watched
 //      until the lease ends, and deleted again if it appears.
 import { AppError, emptyBytes, messageOf, toHex, utf8 } from "@keelson/base";
-import { uncertain } from "@keelson/feeds";
+import { uncertain } from "@keelson/etcd-client";
 import type { OwnedScope } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { type CallOptions, type Connection, isTransient } from "./connection.ts";

@@ -1,7 +1,7 @@
 // Turns messages that may be lost, repeated, reordered or stale into every revision once and in order. Pure:
 // messages, answers and time are arguments, effects are taken out. A full follower has one chain over all
 // revisions, a filtered one has a chain per resource (a message of several resources carries no values, so
-// every chain stands alone). Called by the loops in libs/store/feeds and by the simulator.
+// every chain stands alone). Called by the loops in eventlog-loops and by the simulator.
 import { assert, backoffMs, must, withJitter } from "@keelson/base";
 import type { Beacon, Envelope, RevisionRecord } from "@keelson/wire";
 import { decodeBeacon, decodeEnvelope, peekRevision } from "@keelson/wire";

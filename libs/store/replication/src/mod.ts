@@ -7,9 +7,9 @@ export type {
   ReplicatedStateMachine,
   StateMachineSnapshot,
 } from "./contract.ts";
-export { hexId, type Member, type MemberChange, type MemberChangeRefusal, type MemberId } from "./member.ts";
+export { hexId, type Member, type MemberChange, type MemberChangeRefusal } from "./member.ts";
 export { meterTransport } from "./metered-transport.ts";
-export type { PeerAddress, PeerHandler, PeerIdentity, PeerMessage, PeerTransport } from "./peer-transport.ts";
+export type { PeerAddress, PeerTransport } from "./peer-transport.ts";
 export type { ClusterDescription } from "./describe-cluster.ts";
 export { describeCluster } from "./describe-cluster.ts";
 export { isDiskFull, SpaceWaiter } from "./disk-space.ts";

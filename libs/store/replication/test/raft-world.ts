@@ -2,15 +2,10 @@
 // can be killed, paused, slowed down and have their disks wiped.
 import { assert, createPrng, logIndex, must, text, utf8, term as toTerm } from "@keelson/base";
 import type { Disk, Entropy } from "@keelson/ports";
-import {
-  createMemoryDisk,
-  createMemoryPeerNetwork,
-  createVirtualClock,
-  type MemoryDisk,
-  silentTelemetry,
-} from "@keelson/sim";
 import { afterEach } from "vitest";
 import { createScope } from "@keelson/process";
+import { createMemoryDisk, createVirtualClock, type MemoryDisk, silentTelemetry } from "@keelson/sim";
+import { createMemoryPeerNetwork } from "./memory-peers.ts";
 import type { CommittedEntry, RaftGroup, RaftGroupConfig, ReplicatedStateMachine } from "../src/contract.ts";
 import type { Member } from "../src/member.ts";
 import { createRaftGroup } from "../src/raft-group.ts";

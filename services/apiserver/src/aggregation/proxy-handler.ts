@@ -3,8 +3,8 @@
 import { badRequest, serviceUnavailable, tooManyRequests } from "@keelson/api";
 import { AppError, fitsHeader, messageOf, toHeaderValue, utf8 } from "@keelson/base";
 import type { HttpHeaders } from "@keelson/ports";
-import { proxyResponse, proxyUpgrade, repeatedAmong, withoutHopByHopHeaders } from "@keelson/relay";
 import type { UserInfo } from "@keelson/rest";
+import { proxyResponse, proxyUpgrade, repeatedAmong, withoutHopByHopHeaders } from "@keelson/stream-proxy";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import type { ApiserverWorld } from "../world.ts";

@@ -3,7 +3,7 @@
 // server, and when a user deletes an IPAddress. Several servers may repair at once.
 import { ipFamily, type KubeObject } from "@keelson/api";
 import { AppError, emptyBytes, messageOf, text } from "@keelson/base";
-import type { EtcdClient } from "@keelson/feeds";
+import type { EtcdClient } from "@keelson/etcd-client";
 import type { Scope } from "@keelson/ports";
 import { type CachedObject, encodeStored } from "../cache/cached-object.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";

@@ -2,7 +2,7 @@
 // addresses of all such keys to the endpoints. A crashed server is removed when its lease expires.
 import { AppError, messageOf, text, utf8 } from "@keelson/base";
 import { hasLabels, internalError, ipv4ServersAnnotation, jsonEqual, type KubeObject } from "@keelson/api";
-import { type EtcdClient, prefixRange } from "@keelson/feeds";
+import { type EtcdClient, prefixRange } from "@keelson/etcd-client";
 import type { Scope } from "@keelson/ports";
 import { withField } from "@keelson/rest";
 import { resourceOfKey } from "@keelson/wire";

@@ -1,6 +1,6 @@
 // The Nodes in the watch cache.
 import type { KubeObject } from "@keelson/api";
-import { prefixRange } from "@keelson/feeds";
+import { prefixRange } from "@keelson/etcd-client";
 import type { WatchCache } from "./watch-cache.ts";
 
 export function cachedNodes(cache: WatchCache): readonly KubeObject[] {

@@ -1,7 +1,8 @@
 // Keeps the watch cache up to date by following the event log, and fills gaps from the store's watch. Without an event
 // log it uses the store's watch alone. If the needed history has been compacted, it loads a new snapshot.
 import { AppError, startsWithBytes, utf8 } from "@keelson/base";
-import { createFollower, createStoreRepairSource, type EtcdClient, type Follower, prefixRange } from "@keelson/feeds";
+import { type EtcdClient, prefixRange } from "@keelson/etcd-client";
+import { createFollower, createStoreRepairSource, type Follower } from "@keelson/eventlog-loops";
 import { isErasedValue, type RevisionRecord } from "@keelson/wire";
 import type { Transformer } from "../encryption/transformer.ts";
 import { storePageKeys } from "../limits.ts";

@@ -1,6 +1,6 @@
 // Wraps the store client with a transformer, so that callers read and write plaintext values.
 import { AppError, utf8 } from "@keelson/base";
-import type { EtcdClient, StoreEntry, StoreWrite, StoreWriteOptions } from "@keelson/feeds";
+import type { EtcdClient, StoreEntry, StoreWrite, StoreWriteOptions } from "@keelson/etcd-client";
 import type { mvccpb, RevisionEvent, RevisionRecord } from "@keelson/wire";
 import type { Decrypted } from "./provider.ts";
 import type { Transformer } from "./transformer.ts";

@@ -1,9 +1,10 @@
 // Tests the history beyond the store's compaction: the same answers, upstream's 410, and versions that are not whole.
 import { must } from "@keelson/base";
 import type { ApiTransport } from "@keelson/control";
-import type { Blame, Change, ObjectDiff, Retention, UndoPlan } from "@keelson/history";
+import type { Blame, Change, ObjectDiff, Retention } from "@keelson/history";
 import { HistoryClient } from "@keelson/history/client";
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
+import type { UndoPlan } from "@keelson/undo";
 import { beforeEach, expect, it } from "vitest";
 import { askHistory, historyRoot } from "../testing/history-client.ts";
 import { createTestServer, type TestServer } from "../testing/test-server.ts";

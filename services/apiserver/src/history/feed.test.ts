@@ -1,8 +1,8 @@
 // Tests the change feed of a cluster: its events, resuming, resets and rights. Also tests the history watch in a restore.
 import { textAt } from "@keelson/api";
 import { must } from "@keelson/base";
-import type { StoreRange } from "@keelson/feeds";
-import type { FeedEvent } from "@keelson/history/feed-events";
+import type { FeedEvent } from "@keelson/change-feed/events";
+import type { StoreRange } from "@keelson/etcd-client";
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it, vi } from "vitest";
 import { define } from "../testing/definitions.ts";

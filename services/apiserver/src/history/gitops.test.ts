@@ -1,7 +1,9 @@
 // Tests that changes by Flux and Argo CD name their application and commit, and that no other change does. The
 // controllers are played by the writes that they make, in the order in which they make them.
-import type { Blame, Change, Explanation, UndoPlan } from "@keelson/history";
+import type { Blame, Change } from "@keelson/history";
 import { createVirtualClock } from "@keelson/sim";
+import type { UndoPlan } from "@keelson/undo";
+import type { Explanation } from "@keelson/why";
 import { beforeEach, describe, expect, it } from "vitest";
 import { define, definitionOf } from "../testing/definitions.ts";
 import { askHistory } from "../testing/history-client.ts";

@@ -1,7 +1,7 @@
 // One request to the history API: its caller's view of the history, and its query parameters.
 import type { KindTable } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import type { EtcdClient } from "@keelson/feeds";
+import type { EtcdClient } from "@keelson/etcd-client";
 import {
   builtinRef,
   isRecorded,

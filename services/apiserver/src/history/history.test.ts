@@ -1,6 +1,7 @@
 // Tests the history API: what it lists, how it pages and watches, how it marks causes, and what it keeps from whom.
-import type { Blame, Change, Explanation, Shown } from "@keelson/history";
+import type { Blame, Change, Shown } from "@keelson/history";
 import { createVirtualClock } from "@keelson/sim";
+import type { Explanation } from "@keelson/why";
 import { beforeEach, describe, expect, it } from "vitest";
 import { define, definitionOf } from "../testing/definitions.ts";
 import { askHistory, historyRoot, undo } from "../testing/history-client.ts";

@@ -2,7 +2,7 @@
 // erased version, and for a Secret or ConfigMap whose contents are lost.
 import { decodeStored, type JsonObject } from "@keelson/api";
 import { AppError, startsWithBytes, text, utf8 } from "@keelson/base";
-import type { EtcdClient, StoreHistory, StoreEntry, StoreRange, StoreRangeOptions } from "@keelson/feeds";
+import type { EtcdClient, StoreEntry, StoreHistory, StoreRange, StoreRangeOptions } from "@keelson/etcd-client";
 import { bareTypeOf, type HistorySource, placeholderOf, refOfKey, type Scanned, whyLost } from "@keelson/history";
 import { isErasedValue, mvccpb, type storepb } from "@keelson/wire";
 import { decryptEntry, decryptEvent } from "../encryption/encrypted-store.ts";

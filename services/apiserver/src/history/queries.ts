@@ -5,19 +5,16 @@ import {
   diff,
   log,
   type LogQuery,
-  planUndoCommand,
-  planUndoTo,
-  problemsOf,
   type Range,
   records,
-  requireCurrent,
   searchEvents,
   show,
   state,
-  why,
   withContents,
   withheldWarning,
 } from "@keelson/history";
+import { planUndoCommand, planUndoTo, requireCurrent } from "@keelson/undo";
+import { problemsOf, why } from "@keelson/why";
 import { badParameter, type HistoryRequest } from "./history-request.ts";
 
 export type Query = (request: HistoryRequest) => Promise<object>;

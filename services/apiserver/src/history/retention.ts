@@ -1,6 +1,6 @@
 // `GET retention`: how far back the history reaches, and what cuts it short. It does not wait for the index.
+import type { EtcdClient } from "@keelson/etcd-client";
 import { type History, type RecordingStatus, retentionOf } from "@keelson/history";
-import type { EtcdClient } from "@keelson/feeds";
 import { historyClientOf } from "./past-store.ts";
 
 export async function readRetention(history: History, store: EtcdClient, recording?: RecordingStatus): Promise<object> {

@@ -1,6 +1,6 @@
 // Tags: names for revisions. Each is a hold in the store, which keeps its revision from expiring.
 import { AppError, text, utf8 } from "@keelson/base";
-import { type EtcdClient, prefixRange, type StoreEntry, type WriteCause } from "@keelson/feeds";
+import { type EtcdClient, prefixRange, type StoreEntry, type WriteCause } from "@keelson/etcd-client";
 import { isTagName } from "@keelson/history";
 import { decodeStored, textAt } from "@keelson/api";
 import { heldRevision, holdsPrefix, holdsSecrets } from "@keelson/wire";

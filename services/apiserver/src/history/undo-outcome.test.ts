@@ -1,8 +1,9 @@
 // Tests that an undo brings back the earlier object where another has taken its name, and that it is done only if it saw
 // the intended state and nothing is left to do. No controller runs here: test/judges/history/twins has them all.
 import { type JsonObject, textAt } from "@keelson/api";
-import { type AppliedUndo, applyUndo, type Change, type UndoClient, type UndoPlan, withField } from "@keelson/history";
+import { type Change, withField } from "@keelson/history";
 import { createVirtualClock } from "@keelson/sim";
+import { type AppliedUndo, applyUndo, type UndoClient, type UndoPlan } from "@keelson/undo";
 import { beforeEach, describe, expect, it } from "vitest";
 import { define, definitionOf } from "../testing/definitions.ts";
 import { askHistory, undoClientOf } from "../testing/history-client.ts";

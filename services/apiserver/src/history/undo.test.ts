@@ -1,7 +1,8 @@
 // Tests what an undo plan destroys, refuses and restores. No controller runs here: test/judges/history/twins has them all.
 import { textAt } from "@keelson/api";
-import { applyUndo, executeUndo, type UndoClient, type UndoPlan, withField } from "@keelson/history";
+import { withField } from "@keelson/history";
 import { createVirtualClock } from "@keelson/sim";
+import { applyUndo, executeUndo, type UndoClient, type UndoPlan } from "@keelson/undo";
 import { beforeEach, describe, expect, it } from "vitest";
 import { define, definitionOf } from "../testing/definitions.ts";
 import { askHistory, undo, undoClientOf } from "../testing/history-client.ts";

@@ -1,8 +1,8 @@
 // Serves the change feed. Each page is read with the caller's current rights, and only when the client has taken the
 // previous one, so a slow client costs one page of memory and delays nobody else.
 import { AppError, utf8 } from "@keelson/base";
-import type { FeedSelection } from "@keelson/history/feed-events";
-import { ClusterScope, clusterView, type FeedLog, readFeed, resumePosition } from "@keelson/history";
+import { ClusterScope, clusterView, type FeedLog, readFeed, resumePosition } from "@keelson/change-feed";
+import type { FeedSelection } from "@keelson/change-feed/events";
 import { first, flag } from "@keelson/rest";
 import { historyWatchMs } from "../limits.ts";
 import type { RequestContext } from "../request/request-context.ts";

@@ -8,7 +8,7 @@ import type {
   StoreRangeOptions,
   StoreWrite,
   StoreWriteOptions,
-} from "@keelson/feeds";
+} from "@keelson/etcd-client";
 import { erasedValue, erasesPrefix, erasuresPrefix, type mvccpb, type RevisionRecord } from "@keelson/wire";
 import type { OtherKeys } from "../storage/transaction.ts";
 

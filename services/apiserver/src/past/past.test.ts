@@ -1,10 +1,11 @@
 // Proves that the past is no more readable than it was, that nothing partial passes for whole, and that a client whose
 // permission has lasted keeps working. test/judges/history/rights does the same for generated histories.
 import { AppError, text, utf8 } from "@keelson/base";
-import type { Blame, Change, UndoPlan } from "@keelson/history";
+import type { Blame, Change } from "@keelson/history";
 import type { HttpClient } from "@keelson/ports";
 import { encodeContinue } from "@keelson/rest";
 import { createVirtualClock } from "@keelson/sim";
+import type { UndoPlan } from "@keelson/undo";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { AuthorizationMode } from "../auth/authorization-config.ts";
 import { askHistory, historyRoot } from "../testing/history-client.ts";

@@ -2,7 +2,7 @@
 // each change from the store once. A version that is missing here grants nothing, so whatever is lost fails closed.
 import { decodeStored, isJsonObject, type KubeObject } from "@keelson/api";
 import { Deque, text, utf8 } from "@keelson/base";
-import { prefixRange, type StoreEntry } from "@keelson/feeds";
+import { prefixRange, type StoreEntry } from "@keelson/etcd-client";
 import { type History, type ObjectRef, refOfKey, type RevisionIndex } from "@keelson/history";
 import { mvccpb } from "@keelson/wire";
 import { rbacResources } from "../auth/authorizer.ts";

@@ -1,7 +1,7 @@
 // Roles and bindings, each with the revisions at which it was current. The watch cache has the present ones, and
 // rbac-history.ts the earlier ones too.
 import { type KubeObject, type Labels, type Selector, stringAt } from "@keelson/api";
-import { prefixRange } from "@keelson/feeds";
+import { prefixRange } from "@keelson/etcd-client";
 import type { Period } from "@keelson/history";
 import type { Binding, PolicyRule } from "@keelson/rest";
 import { aggregationSelectorsOf, bindingOf, type rbacResources, rulesIn } from "../auth/authorizer.ts";

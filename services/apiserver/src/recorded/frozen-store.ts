@@ -1,7 +1,7 @@
 // A read-only view of a store that ends at one revision. A member that was restored from a backup goes on writing by
 // itself when leases expire, and those revisions are not part of the backup's history.
 import { must } from "@keelson/base";
-import type { EtcdClient, StoreRangeOptions } from "@keelson/feeds";
+import type { EtcdClient, StoreRangeOptions } from "@keelson/etcd-client";
 import { readOnlyMethods } from "./recorded-store.ts";
 
 export function freezeStore(store: EtcdClient, revision: number): EtcdClient {

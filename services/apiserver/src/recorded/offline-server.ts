@@ -1,6 +1,6 @@
 // An API server over an exported piece of history or a backup, without a cluster. It runs no controllers and calls nothing.
 import { assert } from "@keelson/base";
-import type { EtcdClient } from "@keelson/feeds";
+import type { EtcdClient } from "@keelson/etcd-client";
 import type { RecordingStatus } from "@keelson/history";
 import type { HttpHandler } from "@keelson/ports";
 import { assemble, type Running } from "../assemble.ts";

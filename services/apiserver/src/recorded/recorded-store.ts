@@ -1,7 +1,7 @@
 // A read-only store over an exported piece of history.
 import { textAt } from "@keelson/api";
 import { AppError, must, text, utf8 } from "@keelson/base";
-import type { EtcdClient, StoreEntry, StoreRange, StoreRangeOptions } from "@keelson/feeds";
+import type { EtcdClient, StoreEntry, StoreRange, StoreRangeOptions } from "@keelson/etcd-client";
 import { type ChangeRecord, keyOfRef, type RecordingStatus, type StoredObject, withField } from "@keelson/history";
 import { mvccpb, type storepb } from "@keelson/wire";
 

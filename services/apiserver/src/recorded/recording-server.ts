@@ -2,7 +2,7 @@
 import { type FailureStatus, failure, unauthorized } from "@keelson/api";
 import { AppError, must, utf8 } from "@keelson/base";
 import type { ApiTransport } from "@keelson/control";
-import type { EtcdClient } from "@keelson/feeds";
+import type { EtcdClient } from "@keelson/etcd-client";
 import type { RecordingStatus } from "@keelson/history";
 import { announcementsPath } from "@keelson/history/router";
 import type { HttpHandler, HttpResponse } from "@keelson/ports";

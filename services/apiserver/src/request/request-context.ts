@@ -1,9 +1,9 @@
 // Everything about one request that handlers pass along.
 import { AppError, strictText } from "@keelson/base";
+import type { WriteCause } from "@keelson/etcd-client";
 import type { HttpRequest, HttpResponse, Span } from "@keelson/ports";
 import type { FailureStatus } from "@keelson/api";
 import type { AuditTrail } from "@keelson/audit";
-import type { WriteCause } from "@keelson/feeds";
 import { type Attributes, parseRevision, type Query, type RequestInfo, type UserInfo } from "@keelson/rest";
 import { commandLengthMax, whyLengthMax } from "../limits.ts";
 import type { Latencies } from "./latencies.ts";

@@ -12,7 +12,7 @@ import {
   proxiedLink,
   type ProxyName,
 } from "@keelson/rest";
-import { proxyResponse, proxyUpgrade, repeatedAmong, withoutHopByHopHeaders } from "@keelson/relay";
+import { proxyResponse, proxyUpgrade, repeatedAmong, withoutHopByHopHeaders } from "@keelson/stream-proxy";
 import { proxyResponseTimeoutMs } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";

@@ -10,7 +10,7 @@ import {
   storagePrefix,
   tooLargeResourceVersion,
 } from "@keelson/api";
-import { type EtcdClient, prefixRange } from "@keelson/feeds";
+import { type EtcdClient, prefixRange } from "@keelson/etcd-client";
 import { type Lost, whyLost } from "@keelson/history";
 import { type ContinueToken, encodeContinue, type ListOptions } from "@keelson/rest";
 import { isErasedValue } from "@keelson/wire";

@@ -1,8 +1,8 @@
 // Tests that a replay hands over to the cache exactly where it stopped, ignoring whatever its stream delivers
 // afterwards.
 import { utf8 } from "@keelson/base";
+import type { EtcdClient, StoreWatchHandler } from "@keelson/etcd-client";
 import { createScope } from "@keelson/process";
-import type { EtcdClient, StoreWatchHandler } from "@keelson/feeds";
 import { createVirtualClock } from "@keelson/sim";
 import { describe, expect, it } from "vitest";
 import type { Collection } from "../cache/collection.ts";

@@ -2,8 +2,8 @@
 // relist only if the store has compacted or erased them.
 import { expired, watchExpired } from "@keelson/api";
 import { prefixEnd, startsWithBytes } from "@keelson/base";
+import type { EtcdClient } from "@keelson/etcd-client";
 import { isErasedValue, type mvccpb } from "@keelson/wire";
-import type { EtcdClient } from "@keelson/feeds";
 import { CachedObject } from "../cache/cached-object.ts";
 import type { ChangeType, Collection } from "../cache/collection.ts";
 import type { Outcome } from "../outcome.ts";

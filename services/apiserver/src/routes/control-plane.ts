@@ -1,7 +1,7 @@
 // Serves /controlplane: the store's members as this API server reaches them, and the expiry of its certificates.
 import { parseCertificate } from "@keelson/api";
 import { AppError, pemBlocks } from "@keelson/base";
-import type { EtcdClient, MemberStatus } from "@keelson/feeds";
+import type { EtcdClient, MemberStatus } from "@keelson/etcd-client";
 import type { TlsFiles } from "../tls-files.ts";
 import type { ApiserverWorld, HostFiles } from "../world.ts";
 

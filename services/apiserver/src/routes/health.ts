@@ -1,7 +1,7 @@
 // /healthz, /livez, /readyz with ?verbose, ?exclude and one path per check, worded as upstream words them.
 import { utf8 } from "@keelson/base";
 import { pathNotFound } from "@keelson/api";
-import type { EtcdClient } from "@keelson/feeds";
+import type { EtcdClient } from "@keelson/etcd-client";
 import { healthCheckMetrics } from "@keelson/process";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { Transformer } from "../encryption/transformer.ts";

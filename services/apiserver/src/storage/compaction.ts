@@ -2,8 +2,8 @@
 // several API servers, including upstream's, only the one that wins the update of a shared key compacts in that
 // interval.
 import { AppError, messageOf, utf8 } from "@keelson/base";
+import type { EtcdClient, StoreWrite } from "@keelson/etcd-client";
 import type { Logger, Scope } from "@keelson/ports";
-import type { EtcdClient, StoreWrite } from "@keelson/feeds";
 
 /** Upstream's name. Its value is the revision that was compacted last. */
 const compactionKey = "compact_rev_key";

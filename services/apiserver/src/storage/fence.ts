@@ -3,7 +3,7 @@
 // arrives. What this server knows of the Lease only decides what is compared first.
 import { AppError } from "@keelson/base";
 import type { KubeObject } from "@keelson/api";
-import type { StoreGuard } from "@keelson/feeds";
+import type { StoreGuard } from "@keelson/etcd-client";
 import { parseStored } from "../cache/cached-object.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import type { ObjectStore } from "./object-store.ts";

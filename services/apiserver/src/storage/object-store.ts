@@ -2,7 +2,7 @@
 // If that would end the request without a write, the object is first confirmed with the store.
 import { AppError, prefixEnd, text, utf8 } from "@keelson/base";
 import { decodeStored, type FailureStatus, jsonEqual, type KubeObject } from "@keelson/api";
-import type { EtcdClient, StoreEntry, StoreGuard, StoreWrite, WriteCause } from "@keelson/feeds";
+import type { EtcdClient, StoreEntry, StoreGuard, StoreWrite, WriteCause } from "@keelson/etcd-client";
 import { isComponent } from "@keelson/history";
 import type { Clock } from "@keelson/ports";
 import { resourceOfKey } from "@keelson/wire";

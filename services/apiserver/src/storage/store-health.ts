@@ -1,8 +1,8 @@
 // Tracks whether the store responds. A server that is cut off from it must report not ready, so that load balancers
 // skip it and clients do not wait in vain.
 import { AppError } from "@keelson/base";
+import type { EtcdClient } from "@keelson/etcd-client";
 import type { Clock, Scope } from "@keelson/ports";
-import type { EtcdClient } from "@keelson/feeds";
 import { storeProbeTimeoutMs, storeProbeIntervalMs } from "../limits.ts";
 
 /** Confirmed by a quorum within two seconds. */

@@ -1,6 +1,6 @@
 // Writes that the API server makes for itself, outside any request.
 import { formatTime, internalError, type KubeObject } from "@keelson/api";
-import type { WriteCause } from "@keelson/feeds";
+import type { WriteCause } from "@keelson/etcd-client";
 import { uuid } from "../ids.ts";
 import type { ApiserverWorld } from "../world.ts";
 import type { ModifyOptions, ObjectStore } from "./object-store.ts";

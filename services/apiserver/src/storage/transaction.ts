@@ -2,7 +2,7 @@
 // and nothing reaches the store before `commit`, which sends it all as one transaction. So a rejected request leaves
 // nothing to clean up, and a decision that was made from a stale cache has no effect.
 import type { FailureStatus, KubeObject } from "@keelson/api";
-import type { StoreEntry, StoreWriteOptions } from "@keelson/feeds";
+import type { StoreEntry, StoreWriteOptions } from "@keelson/etcd-client";
 import { encodeStored } from "../cache/cached-object.ts";
 import { patchAttemptsMax } from "../limits.ts";
 

@@ -1,6 +1,6 @@
 // Calls the history API of a test server, and undoes as the CLI does.
 import type { JsonObject } from "@keelson/api";
-import { executeUndo, type UndoClient, type UndoPlan } from "@keelson/history";
+import { executeUndo, type UndoClient, type UndoPlan } from "@keelson/undo";
 import type { TestRequest, TestServer } from "./test-server.ts";
 
 export const historyRoot = "/apis/history.keelson.io/v1";

@@ -1,6 +1,6 @@
 // An API server without controllers, and short ways to write to it, for the tests of undo.
 import type { JsonObject } from "@keelson/api";
-import type { UndoPlan } from "@keelson/history";
+import type { UndoPlan } from "@keelson/undo";
 import { askHistory } from "./history-client.ts";
 import { createTestServer, type TestRequest, type TestServer } from "./test-server.ts";
 

@@ -1,11 +1,10 @@
 // `keelson feed`: prints the change feed, or the stream into which a relay has copied it.
 import { once } from "node:events";
-import { followLines, parseEventHead } from "@keelson/history";
+import { followLines, parseEventHead, streamLines } from "@keelson/change-feed";
 import { type FlagSpec, flagsHelp } from "@keelson/process";
 import type { Command } from "../command.ts";
 import { type Parsed, parseOnlyFlags, rejectFlags, sourceFlags, streamFlags, textFlag } from "../feed/flags.ts";
 import { openSource } from "../feed/open-source.ts";
-import { streamLines } from "../feed/stream-lines.ts";
 import { createFeedWorld, type FeedWorld } from "../feed/world.ts";
 import { printable } from "../history/output.ts";
 

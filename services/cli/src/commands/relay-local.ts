@@ -2,14 +2,14 @@
 import { resolve } from "node:path";
 import { createNodeClock } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
-import type { FeedSelection } from "@keelson/history/feed-events";
-import { firstEvent } from "@keelson/history";
+import { firstEvent } from "@keelson/change-feed";
+import { clusterSource } from "@keelson/change-feed/cluster-source";
+import { configLoader } from "@keelson/change-feed/config-loader";
+import type { FeedSelection } from "@keelson/change-feed/events";
 import { localRelayStream, requireRelayHost, startLocalRelay, stopLocalRelay } from "@keelson/local";
 import { createScope, type FlagSpec, flagsHelp } from "@keelson/process";
 import { layoutOf } from "@keelson/supervisor";
 import type { Command, CommandContext } from "../command.ts";
-import { clusterSource } from "../feed/cluster-source.ts";
-import { configLoader } from "../feed/config-loader.ts";
 import { parseOnlyFlags, selectionFlags, selectionOf } from "../feed/flags.ts";
 import { dataDirFlag } from "./running.ts";
 

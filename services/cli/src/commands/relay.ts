@@ -3,7 +3,7 @@ import { memorySettings, tuneProgram } from "@keelson/adapters/memory";
 import { readTextFile, serveHealth } from "@keelson/adapters/node";
 import { isJsonObject, parseJson } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { Relay } from "@keelson/history";
+import { Relay } from "@keelson/change-feed";
 import type { Telemetry } from "@keelson/ports";
 import { type FlagSpec, flagsHelp } from "@keelson/process";
 import type { Command } from "../command.ts";

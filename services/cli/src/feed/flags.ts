@@ -1,6 +1,6 @@
 // The flags that `keelson feed` and `keelson relay` share: which feed to read, and which stream holds it.
 import { AppError } from "@keelson/base";
-import type { FeedSelection } from "@keelson/history/feed-events";
+import type { FeedSelection } from "@keelson/change-feed/events";
 import { type FlagSources, type FlagSpec, type FlagValues, natsAccessFlags, parseFlags } from "@keelson/process";
 import { rejectEmptyFlags } from "../arguments.ts";
 
@@ -33,8 +33,6 @@ export const storeSourceFlags = {
 } as const satisfies FlagSpec;
 
 export const sourceFlags = { ...selectionFlags, ...apiSourceFlags, ...storeSourceFlags } as const;
-
-export const streamNamePattern = /^[\w-]{1,255}$/;
 
 export const streamFlags = {
   "nats-servers": listFlag("the NATS servers with the stream, as nats://[USER:PASSWORD@]HOST:PORT or tls://…"),

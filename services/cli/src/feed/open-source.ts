@@ -1,11 +1,11 @@
 // Opens the feed that the flags name: that of a cluster, a recording or a standalone store. A relay runs for months, so
 // each source loads only its own modules.
 import { AppError } from "@keelson/base";
-import { createEtcdClient } from "@keelson/feeds";
-import { type FeedSource, storeSource } from "@keelson/history";
+import { type FeedSource, storeSource } from "@keelson/change-feed";
+import { clusterSource } from "@keelson/change-feed/cluster-source";
+import { createEtcdClient } from "@keelson/etcd-client";
 import { clusterLine, recordedClusterName } from "../history/cluster-name.ts";
 import { clusterLoader, clusterNameOf } from "../history/kubeconfig.ts";
-import { clusterSource } from "./cluster-source.ts";
 import { apiSourceFlags, type Parsed, rejectFlags, selectionOf, type sourceFlags, storeSourceFlags } from "./flags.ts";
 import type { FeedWorld } from "./world.ts";
 

@@ -2,9 +2,10 @@
 import { openMessageStream } from "@keelson/adapters/nats";
 import { readTextFile } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
+import { streamNamePattern } from "@keelson/change-feed";
 import type { MessageStream } from "@keelson/ports";
 import { type FlagValues, natsAccessOf } from "@keelson/process";
-import { type streamFlags, streamNamePattern } from "./flags.ts";
+import type { streamFlags } from "./flags.ts";
 import type { FeedWorld } from "./world.ts";
 
 /** `service` names the connection and its inbox. Throws AppError `cli.usage`, `bus.bad-settings` or `file.unreadable`. */

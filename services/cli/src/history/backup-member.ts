@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { FetchedSource } from "@keelson/backup";
 import { AppError } from "@keelson/base";
-import type { EtcdClient } from "@keelson/feeds";
+import type { EtcdClient } from "@keelson/etcd-client";
 import { restoreMember } from "../commands/snapshot.ts";
 import { deferAlsoAtExit, keepAllFlags, peerUrlIn, startPrivateMember } from "./private-member.ts";
 

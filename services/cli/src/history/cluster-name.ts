@@ -1,5 +1,6 @@
 // How an answer names the cluster that it is about.
 import type { RecordingStatus } from "@keelson/history";
+import { withoutLogin } from "@keelson/base";
 
 /** The field `cluster` of JSON output. */
 export type ClusterName = {
@@ -33,9 +34,4 @@ export function describeLocalCluster(dataDir: string): string {
 /** The line with which a command names its cluster. It is not escaped. */
 export function clusterLine(cluster: ClusterName): string {
   return `Cluster: ${describeCluster(cluster)}`;
-}
-
-/** A server's URL without the `user:password@` that it may have. */
-export function withoutLogin(server: string): string {
-  return server.replace(/^(\w+:\/\/)[^/]*@/, "$1");
 }

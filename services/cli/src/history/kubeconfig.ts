@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { createNodeClock, readTextFile } from "@keelson/adapters/node";
-import { AppError } from "@keelson/base";
+import { AppError, withoutLogin } from "@keelson/base";
 import {
   type ClientConfig,
   currentContextOf,
@@ -12,12 +12,17 @@ import {
   RenewingConfig,
   serverOfContext,
 } from "@keelson/control";
+import {
+  hasServiceAccount,
+  isKubectlConfigured,
+  kubeconfigOptions,
+  kubectlFiles,
+  loadPodConfig,
+  withSameCluster,
+} from "@keelson/control/user-kubeconfig";
 import { layoutOf, usualDataDir } from "@keelson/supervisor";
-import { kubeconfigOptions } from "../feed/kubeconfig-options.ts";
-import { isKubectlConfigured, kubectlFiles, withSameCluster } from "../feed/kubectl-cluster.ts";
-import { hasServiceAccount, loadPodConfig } from "../feed/pod-config.ts";
 import { checkUsualKubeconfig, usualKubeconfig } from "../found-kubeconfig.ts";
-import { type ClusterName, withoutLogin } from "./cluster-name.ts";
+import type { ClusterName } from "./cluster-name.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
 

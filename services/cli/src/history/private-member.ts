@@ -9,7 +9,7 @@ import { gcTuningVariable, type MemorySettings, memorySettings } from "@keelson/
 import { createNodeClock } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
 import { type Flags, ownProcess, render } from "@keelson/components";
-import { createEtcdClient, type EtcdClient } from "@keelson/feeds";
+import { createEtcdClient, type EtcdClient } from "@keelson/etcd-client";
 import type { Logger } from "@keelson/ports";
 import { ensureBundles } from "@keelson/supervisor";
 

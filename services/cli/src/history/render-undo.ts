@@ -1,6 +1,6 @@
 // Prints the plan and the outcome of an undo.
 import { shellWord } from "@keelson/base";
-import type { AppliedUndo, Remark, UndoPlan, UndoStep } from "@keelson/history";
+import type { AppliedUndo, Remark, UndoPlan, UndoStep } from "@keelson/undo";
 import type { Output } from "./output.ts";
 import { printChanges, printPatch, qualified } from "./render.ts";
 

@@ -1,8 +1,8 @@
 // Simulates the writes of an undo, as `keelson plan` would. An undo is needed on a bad day, so a simulation that fails,
 // takes long or runs out of memory only makes the forecast unknown.
 import { messageOf } from "@keelson/base";
-import type { UndoStep } from "@keelson/history";
 import type { Report } from "@keelson/plan/report";
+import type { UndoStep } from "@keelson/undo";
 import { printReport } from "../plan/text.ts";
 import type { Connection } from "./connection.ts";
 import type { Output } from "./output.ts";

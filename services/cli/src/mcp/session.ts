@@ -3,8 +3,8 @@
 import { randomBytes } from "node:crypto";
 import type { CallToolResult } from "@modelcontextprotocol/server";
 import { AppError, messageOf } from "@keelson/base";
+import { movedError } from "@keelson/control/user-kubeconfig";
 import type { Command, CommandContext } from "../command.ts";
-import { movedError } from "../feed/kubectl-cluster.ts";
 import type { ClusterName } from "../history/cluster-name.ts";
 import { isShared } from "../recording/open.ts";
 import { type Answer, answerOf, type Framing, type Printed } from "./answer.ts";

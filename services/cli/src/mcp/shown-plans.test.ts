@@ -1,6 +1,6 @@
 // Proves that the ID of a plan works once, for its own request, for a while, and only for the same writes.
 import { expect, test } from "vitest";
-import type { UndoPlan, UndoStep } from "@keelson/history";
+import type { UndoPlan, UndoStep } from "@keelson/undo";
 import { shownPlanMsMax, shownPlansMax } from "./limits.ts";
 import { ShownPlans } from "./shown-plans.ts";
 

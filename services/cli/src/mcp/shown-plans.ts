@@ -1,6 +1,6 @@
 // The plans of undo that an agent has been shown. Only such a plan can be applied: once, soon, and if it is still the same.
 import { createHash, randomUUID } from "node:crypto";
-import type { UndoPlan } from "@keelson/history";
+import type { UndoPlan } from "@keelson/undo";
 import { shownPlanMsMax, shownPlansMax } from "./limits.ts";
 
 type Shown = { readonly request: string; readonly digest: string; readonly atMs: number };

@@ -3,7 +3,7 @@
 import type { CallToolResult, McpServer } from "@modelcontextprotocol/server";
 import { z } from "zod";
 import { AppError } from "@keelson/base";
-import type { UndoPlan } from "@keelson/history";
+import type { UndoPlan } from "@keelson/undo";
 import { undoCommand } from "../commands/history/undo.ts";
 import { moment, namedObject, namespaceName } from "./arguments.ts";
 import { shownPlanMsMax, undoPlanBytesMax, undoWaitSeconds } from "./limits.ts";

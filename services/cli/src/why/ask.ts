@@ -3,7 +3,9 @@ import { createNodeClock } from "@keelson/adapters/node";
 import { objectsAt, textAt } from "@keelson/api";
 import { AppError, closest } from "@keelson/base";
 import { ApiError, hasStatus } from "@keelson/control";
-import { displayName, type Explanation, isResource, type ObjectRef } from "@keelson/history";
+import { displayName, isResource, type ObjectRef } from "@keelson/history";
+import { SecretMask } from "@keelson/history/redaction";
+import type { Explanation } from "@keelson/why";
 import {
   examine,
   lastStateOf,
@@ -11,8 +13,7 @@ import {
   type Question,
   type Report,
   type SavedState,
-} from "@keelson/history/examine";
-import { SecretMask } from "@keelson/history/redaction";
+} from "@keelson/why/examine";
 import type { Connection } from "../history/connection.ts";
 
 /** The problems of a scope. For one object in a cluster with a history, it also has the object's changes. */

@@ -1,8 +1,9 @@
 // Lays a report out for a terminal: each root cause with what it breaks, its evidence, the change behind it and the next
 // command, and then what was checked. Pure. `Output.line` escapes the texts.
 import { humanAge } from "@keelson/api";
-import { type Change, displayName, type Verdict } from "@keelson/history";
-import { type Effect, isUndoable, type Quote, quotesOf, type Report, type RootCause } from "@keelson/history/examine";
+import { type Change, displayName } from "@keelson/history";
+import type { Verdict } from "@keelson/why";
+import { type Effect, isUndoable, type Quote, quotesOf, type Report, type RootCause } from "@keelson/why/examine";
 import type { Span } from "../history/output.ts";
 import { formatTime } from "../history/render.ts";
 

@@ -1,16 +1,9 @@
 // Takes back a command, or returns an object to an earlier revision, as `keelson undo` does.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Query } from "@keelson/control";
-import {
-  applyUndo,
-  type Change,
-  lossId,
-  patchLines,
-  type Remark,
-  type UndoPlan,
-  type UndoSession,
-} from "@keelson/history";
+import { type Change, patchLines } from "@keelson/history";
 import { changeOfUndo } from "@keelson/plan/child-process";
+import { applyUndo, lossId, type Remark, type UndoPlan, type UndoSession } from "@keelson/undo";
 import { historyScope, type Target, targetOf } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";
 import { resolveWhen } from "../views/clock.ts";

@@ -1,7 +1,7 @@
 // Whether a cluster has a history, and which state an examination of it sees.
 import { hasStatus } from "@keelson/control";
 import type { Gap, Retention } from "@keelson/history";
-import { lastStateOf, type SavedState } from "@keelson/history/examine";
+import { lastStateOf, type SavedState } from "@keelson/why/examine";
 import { orElse } from "./api.ts";
 import type { User } from "./user.ts";
 

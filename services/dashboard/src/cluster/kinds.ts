@@ -2,7 +2,7 @@
 import { createNodeClock } from "@keelson/adapters/node";
 import { type JsonValue, textAt } from "@keelson/api";
 import { type ObjectRef, resourceName } from "@keelson/history";
-import { discover, Requests } from "@keelson/history/examine";
+import { discover, Requests } from "@keelson/why/examine";
 import type { Api } from "./api.ts";
 
 export type KindInfo = {

@@ -2,7 +2,7 @@
 // and the problems that machines report.
 import { listAt, type Node, textAt } from "@keelson/api";
 import { hasStatus } from "@keelson/control";
-import type { MemberStatus } from "@keelson/feeds";
+import type { MemberStatus } from "@keelson/etcd-client";
 import type { Retention } from "@keelson/history";
 import { clusterStatusOf } from "@keelson/machine/cluster-status";
 import { isTransient, orElse } from "../cluster/api.ts";

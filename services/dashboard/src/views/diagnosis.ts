@@ -9,7 +9,7 @@ import {
   quotesOf,
   type Report,
   type RootCause,
-} from "@keelson/history/examine";
+} from "@keelson/why/examine";
 import { hasHistory, savedStateAt } from "../cluster/history.ts";
 import type { User } from "../cluster/user.ts";
 import { effectsShownMax, examinationsMax, problemsShownMax } from "../limits.ts";

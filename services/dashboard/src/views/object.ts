@@ -1,15 +1,9 @@
 // One object: its summary, its YAML with blame, its causes and its Events.
 import { fieldAt, type JsonObject, type JsonValue, listAt, objectAt, textAt } from "@keelson/api";
 import { ApiError } from "@keelson/control";
-import {
-  type Blame,
-  type Change,
-  type Explanation,
-  mapSecretValues,
-  pageItemsDefault,
-  type PastEvent,
-} from "@keelson/history";
+import { type Blame, type Change, mapSecretValues, pageItemsDefault, type PastEvent } from "@keelson/history";
 import { hidePrivateKeys } from "@keelson/history/redaction";
+import type { Explanation } from "@keelson/why";
 import { orElse } from "../cluster/api.ts";
 import { latestItems } from "../cluster/latest-items.ts";
 import { type State, stateOf } from "../cluster/health.ts";

@@ -1,6 +1,7 @@
 // How the cause of a problem is shown, or its suspects.
 import type { ReactNode } from "react";
-import type { Change, Verdict } from "@keelson/history";
+import type { Change } from "@keelson/history";
+import type { Verdict } from "@keelson/why";
 import { ChangeSentence, RevisionLink } from "./change.tsx";
 
 export type Attribution = { readonly label: string; readonly change: Change; readonly text: string };

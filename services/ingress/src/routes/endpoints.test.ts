@@ -2,7 +2,7 @@
 import { type EndpointSlice, resources, type Service } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { createInformers } from "@keelson/control";
-import { createMemoryApi } from "@keelson/control/memory-api";
+import { createMemoryApi } from "@keelson/memory-api";
 import { createScope } from "@keelson/process";
 import { AvoidedNodes } from "@keelson/reachability";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";

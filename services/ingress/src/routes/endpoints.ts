@@ -8,9 +8,9 @@ import {
   type ServicePort,
   specialRangeOf,
 } from "@keelson/api";
+import type { Avoidance } from "@keelson/avoided-nodes";
 import type { Clock } from "@keelson/ports";
 import type { Informer } from "@keelson/control";
-import type { Avoidance } from "@keelson/control/avoided-nodes";
 import { AvoidedNodes } from "@keelson/reachability";
 import { avoidMs } from "../limits.ts";
 import type { Backend } from "./route-table.ts";

@@ -5,7 +5,7 @@ import { createNodeClock } from "@keelson/adapters";
 import { createNodeHttpServer } from "@keelson/adapters/http";
 import { silentTelemetry } from "@keelson/sim";
 import { expect, onTestFinished, test } from "vitest";
-import { selfSigned } from "../../../../libs/platform/adapters/test/relay-fixtures.ts";
+import { selfSigned } from "../../../../libs/platform/adapters/test/reverse-proxy-fixtures.ts";
 import { type KubeletConfig, parseKubeletConfig } from "../config.ts";
 import { withProtocol } from "../serving-tls.ts";
 import { KubeletAccess } from "./access.ts";

@@ -5,7 +5,7 @@ import { messageOf, utf8 } from "@keelson/base";
 import type { Clock, HttpClient, HttpOrigin, HttpRequest, HttpResponse } from "@keelson/ports";
 import { currentSandbox, newestContainer, type RuntimePod } from "@keelson/pods";
 import type { Query } from "@keelson/rest";
-import { proxyUpgrade } from "@keelson/relay";
+import { proxyUpgrade } from "@keelson/stream-proxy";
 import { streamsOfKubelet } from "@keelson/streams";
 import { describeFailure, isNotFound, isUnimplemented } from "../cri/rpc-errors.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";

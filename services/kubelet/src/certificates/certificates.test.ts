@@ -10,9 +10,9 @@ import {
 } from "@keelson/adapters";
 import { type CertificateSigningRequest, resources } from "@keelson/api";
 import { encodeBase64, utf8 } from "@keelson/base";
+import { createMemoryApi } from "@keelson/memory-api";
 import type { OwnNames } from "@keelson/ports";
 import { createScope } from "@keelson/process";
-import { createMemoryApi } from "@keelson/control/memory-api";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { beforeAll, expect, test } from "vitest";
 import { PairStore } from "./pair-store.ts";

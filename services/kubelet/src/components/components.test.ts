@@ -1,9 +1,9 @@
 // Proves that host processes are shown as mirror pods that follow their state, and that their logs can be read.
 import { type Pod, resources } from "@keelson/api";
 import { text, utf8 } from "@keelson/base";
+import { createMemoryApi } from "@keelson/memory-api";
 import type { HostProcess, LogOptions } from "@keelson/pods";
 import type { Clock, Disk, HttpResponse, Programs, Scope } from "@keelson/ports";
-import { createMemoryApi } from "@keelson/control/memory-api";
 import { silentTelemetry } from "@keelson/sim";
 import { expect, test } from "vitest";
 import { streamComponentLog } from "./component-logs.ts";

@@ -2,8 +2,8 @@
 // a bad configuration or response is named.
 import { type Pod, resources } from "@keelson/api";
 import { createPrng, utf8 } from "@keelson/base";
+import { createMemoryApi } from "@keelson/memory-api";
 import type { ProgramOptions } from "@keelson/ports";
-import { createMemoryApi } from "@keelson/control/memory-api";
 import { createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, test } from "vitest";
 import { CredentialProviders } from "./credential-providers.ts";

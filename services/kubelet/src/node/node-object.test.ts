@@ -2,8 +2,8 @@
 import { AppError, createPrng } from "@keelson/base";
 import { expect, test } from "vitest";
 import { resources, type Node } from "@keelson/api";
+import { createMemoryApi } from "@keelson/memory-api";
 import { createScope } from "@keelson/process";
-import { createMemoryApi } from "@keelson/control/memory-api";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { newNode, nodeStatus, statusDiffers, statusPatch, type NodeDescription } from "@keelson/pods";
 import { NodeReporter } from "./node-reporter.ts";

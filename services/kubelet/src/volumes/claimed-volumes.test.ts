@@ -11,9 +11,9 @@ import {
   type VolumeMount,
 } from "@keelson/api";
 import { AppError, createPrng, utf8 } from "@keelson/base";
+import { createMemoryApi } from "@keelson/memory-api";
 import type { FileTree, Programs } from "@keelson/ports";
 import { createScope } from "@keelson/process";
-import { createMemoryApi } from "@keelson/control/memory-api";
 import { createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { assert, expect, onTestFinished, test } from "vitest";
 import { root, withoutPlugins } from "../../test/plugin-node.ts";

@@ -2,9 +2,9 @@
 import { expect, test } from "vitest";
 import { resources, type ConfigMap, type Pod, type Secret, type Volume } from "@keelson/api";
 import { AppError, createPrng, encodeBase64, encodeBase64Url, text, utf8 } from "@keelson/base";
+import { createMemoryApi } from "@keelson/memory-api";
 import { volumeImageName } from "@keelson/pods";
 import { createScope } from "@keelson/process";
-import { createMemoryApi } from "@keelson/control/memory-api";
 import { createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { withoutPlugins } from "../../test/plugin-node.ts";
 import { CsiVolumes } from "../csi/csi-volumes.ts";

@@ -3,10 +3,10 @@
 import { hasKeptData, localPath, resources, restoredVolume, type Node, type PersistentVolume } from "@keelson/api";
 import { AppError, assert, createPrng, must, utf8 } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
+import { createMemoryApi } from "@keelson/memory-api";
 import type { UsageReport } from "@keelson/pods";
 import type { FileTree, OwnedScope } from "@keelson/ports";
 import { createScope } from "@keelson/process";
-import { createMemoryApi } from "@keelson/control/memory-api";
 import { createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, onTestFinished, test } from "vitest";
 import { keptVolumesMax } from "../limits.ts";

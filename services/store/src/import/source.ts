@@ -1,7 +1,7 @@
 // The etcd that is imported. Every request to it is in this file or in source-session.ts, and each one only reads.
 import { AppError, type Init, messageOf, must, text } from "@keelson/base";
 import type { LeaseInfo } from "@keelson/etcd";
-import { type ConnectedEtcdClient, createEtcdClient, hasStatus } from "@keelson/feeds";
+import { type ConnectedEtcdClient, createEtcdClient, hasStatus } from "@keelson/etcd-client";
 import {
   type Clock,
   type DiskFile,

@@ -1,8 +1,8 @@
 // The `keelson-cause` metadata of a write: on whose behalf it happens. It travels percent-encoded (metadata is
 // ASCII), is kept as UTF-8 JSON with the revision, and is never interpreted by the state machine.
 import { text, utf8 } from "@keelson/base";
+import { causeBytesMax, causeMetadata, traceOfCause } from "@keelson/etcd-client";
 import { RpcError, rpcStatus, type RpcMetadata, type TraceParent } from "@keelson/ports";
-import { causeBytesMax, causeMetadata, traceOfCause } from "@keelson/feeds";
 
 /** The bytes to store with the revision, or undefined without a cause. Throws RpcError unless it is a JSON object. */
 export function readCause(metadata: RpcMetadata): Uint8Array | undefined {

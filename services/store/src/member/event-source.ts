@@ -1,8 +1,8 @@
 // What the event log's publisher reads from the store: applied revisions in the form that goes on the wire, and
 // whether this member may publish.
 import type { StoreState } from "@keelson/etcd";
+import type { EventSource } from "@keelson/eventlog-loops";
 import type { StoredRevision } from "@keelson/mvcc";
-import type { EventSource } from "@keelson/feeds";
 import type { RaftGroup } from "@keelson/replication";
 import { mvccpb } from "@keelson/wire";
 import { publishedStepsMax } from "./limits.ts";

@@ -1,6 +1,6 @@
 // What surrounds a client's write: its cause, with the logged-in user as the author, and its spans.
 import { type Actor, type ApplyResult, rootName } from "@keelson/etcd";
-import { endRpcSpan, rpcAttributes } from "@keelson/feeds";
+import { endRpcSpan, rpcAttributes } from "@keelson/etcd-client";
 import { type RpcCallContext, type RpcMethod, type RpcRegistration, type Span, unary } from "@keelson/ports";
 import { readCause, traceOf, withAuthor, withTrace } from "../member/cause.ts";
 import type { StoreNode } from "../member/store-node.ts";

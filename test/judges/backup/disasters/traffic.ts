@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock } from "@keelson/adapters/node";
 import { messageOf, must, text, utf8 } from "@keelson/base";
-import { type ConnectedEtcdClient, createEtcdClient, prefixRange } from "@keelson/feeds";
+import { type ConnectedEtcdClient, createEtcdClient, prefixRange } from "@keelson/etcd-client";
 import { createScope } from "@keelson/process";
 import { silentTelemetry } from "@keelson/sim";
 import { etcdserverpb, type mvccpb } from "@keelson/wire";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { StoredObject } from "@keelson/history";
-import type { Report } from "@keelson/history/examine";
+import type { Report } from "@keelson/why/examine";
 import { afterAll, expect, test } from "vitest";
 import { stringify } from "yaml";
 import { askDump } from "../../../../services/cli/src/why/dump/ask-dump.ts";

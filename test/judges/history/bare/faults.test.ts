@@ -4,10 +4,10 @@ import { text } from "node:stream/consumers";
 import { createNodeClock } from "@keelson/adapters/node";
 import { AppError, utf8 } from "@keelson/base";
 import type { StoredObject } from "@keelson/history";
-import { examine, type Question, type Report } from "@keelson/history/examine";
+import { examine, type Question, type Report } from "@keelson/why/examine";
 import { afterAll, expect, test } from "vitest";
-import * as limits from "../../../../libs/history/history/src/examine/limits.ts";
-import type { Access } from "../../../../libs/history/history/src/examine/requests.ts";
+import * as limits from "../../../../libs/history/why/src/examine/limits.ts";
+import type { Access } from "../../../../libs/history/why/src/examine/requests.ts";
 import { type Reply, startBareCluster } from "./bare-cluster.ts";
 import { application, lackingKey, minutesAgo, stored, surroundings } from "./objects.ts";
 

@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Report } from "@keelson/history/examine";
+import type { Report } from "@keelson/why/examine";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
-import { clusterLogsMax } from "../../../../libs/history/history/src/examine/limits.ts";
+import { clusterLogsMax } from "../../../../libs/history/why/src/examine/limits.ts";
 import { writeExport } from "../../../../services/cli/src/history/export-file.ts";
 import { Api } from "../../../../services/dashboard/src/cluster/api.ts";
 import { User } from "../../../../services/dashboard/src/cluster/user.ts";

@@ -1,5 +1,6 @@
 // Proves `why` on a few incidents. `main.ts` runs many.
-import type { Explanation, UndoPlan } from "@keelson/history";
+import type { UndoPlan } from "@keelson/undo";
+import type { Explanation } from "@keelson/why";
 import { expect, test } from "vitest";
 import { askHistory } from "../../../../services/apiserver/src/testing/history-client.ts";
 import { withCluster } from "../cluster.ts";

@@ -1,6 +1,6 @@
 // Judges an answer of `why` against the known culprit.
-import type { Wait } from "@keelson/history";
-import type { Report } from "@keelson/history/examine";
+import type { Wait } from "@keelson/why";
+import type { Report } from "@keelson/why/examine";
 
 /** From the best to the worst. */
 const outcomes = [

@@ -1,7 +1,7 @@
 // Bugs planted into `why`, each of which blames somebody innocent. The incidents must find them.
 import type { PlantedBug } from "../../../sim/planted/planted-bug.ts";
 
-const diagnosis = "libs/history/history/src/diagnosis";
+const diagnosis = "libs/history/why/src/diagnosis";
 
 /** What the incidents that find these bugs have in common. */
 const plain = { workload: "Deployment", features: [], before: [], explainsExit: false, isRecordedLate: false };

@@ -1,10 +1,12 @@
 // Proves the recorder and its API server against a test server, in virtual time: what they claim to know, and what not.
 import { type JsonObject, textAt } from "@keelson/api";
 import { text, utf8 } from "@keelson/base";
-import { applyUndo, type Change, type Explanation, type UndoPlan } from "@keelson/history";
+import type { Change } from "@keelson/history";
 import { RecordingRouter } from "@keelson/history/router";
 import { readResponse } from "@keelson/control";
 import { createVirtualClock } from "@keelson/sim";
+import { applyUndo, type UndoPlan } from "@keelson/undo";
+import type { Explanation } from "@keelson/why";
 import { expect, test } from "vitest";
 import { reconcileDefinitions } from "../../../../services/apiserver/src/extensions/definitions.ts";
 import { define, definitionOf } from "../../../../services/apiserver/src/testing/definitions.ts";

@@ -2,7 +2,8 @@
 // it: one that may read everything and has no audit log, and one that may read one namespace and has the audit log.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import type { Change, Explanation, Retention } from "@keelson/history";
+import type { Change, Retention } from "@keelson/history";
+import type { Explanation } from "@keelson/why";
 import type { Page } from "playwright-core";
 import { launchBrowser, screenshot } from "../../../e2e/browser.ts";
 import { eventually, runCommand } from "../../../e2e/local-cluster.ts";

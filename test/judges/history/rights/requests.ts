@@ -1,6 +1,6 @@
 // A random request for each route of the history and the logs. `rights.test.ts` compares these tables with the routers'.
 import type { Prng } from "@keelson/base";
-import { ClusterScope } from "@keelson/history";
+import { ClusterScope } from "@keelson/change-feed";
 import { logTimeOf } from "@keelson/logs";
 import { encodeContinue } from "@keelson/rest";
 import type { TestRequest } from "../../../../services/apiserver/src/testing/test-server.ts";

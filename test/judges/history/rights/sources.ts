@@ -1,6 +1,6 @@
 // Views of the store for an API server's history: one that counts its reads, and one without the hidden changes.
 import { text, utf8 } from "@keelson/base";
-import type { StoreEntry } from "@keelson/feeds";
+import type { StoreEntry } from "@keelson/etcd-client";
 import { type HistorySource, refOfKey } from "@keelson/history";
 
 /** Calls `onRead` before each read of values, with the number of revisions or keys that it asks for. */

@@ -1,7 +1,7 @@
 // The twin that runs the extra command and undoes it. The checks here need no second cluster: they throw if an undo,
 // whole or killed, destroys what its plan did not name.
 import { textAt } from "@keelson/api";
-import { applyUndo, lossId, type UndoClient, type UndoPlan } from "@keelson/history";
+import { applyUndo, lossId, type UndoClient, type UndoPlan } from "@keelson/undo";
 import { namespace } from "./applications.ts";
 import { directoryOf, volumesOf } from "./observe.ts";
 import { isDeletion, type Script } from "./script.ts";

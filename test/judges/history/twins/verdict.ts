@@ -1,7 +1,8 @@
 // Compares two clusters. A difference is excused only by an entry of the plan whose type covers that kind of
 // difference, and that names that object.
 import { isJsonObject, jsonEqual, type JsonValue } from "@keelson/api";
-import type { Loss, Note, NoteType, ObjectRef, UndoPlan } from "@keelson/history";
+import type { ObjectRef } from "@keelson/history";
+import type { Loss, Note, NoteType, UndoPlan } from "@keelson/undo";
 import { applicationOf, type Aspect, type Observation } from "./observe.ts";
 
 /** An object is `missing` or `surplus` in the cluster with the undo. */

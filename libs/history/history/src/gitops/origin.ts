@@ -2,7 +2,7 @@
 // that the change has the same authenticated author as the application's last report of its progress, and the commit is
 // the one that the controller had announced by then.
 import { isTerminating, textAt } from "@keelson/api";
-import type { WriteCause } from "@keelson/feeds";
+import type { WriteCause } from "@keelson/etcd-client";
 import { mayBeReaction, toolOf } from "../cause.ts";
 import { fieldChanges } from "../diff/field-changes.ts";
 import { gitOpsDepthMax } from "../limits.ts";

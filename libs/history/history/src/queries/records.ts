@@ -1,6 +1,6 @@
 // Changes with their whole objects and causes: what `keelson export` writes after the first state.
 import type { JsonObject } from "@keelson/api";
-import type { WriteCause } from "@keelson/feeds";
+import type { WriteCause } from "@keelson/etcd-client";
 import { changeOf } from "../change.ts";
 import { isLease } from "../heartbeats.ts";
 import type { ObjectRef } from "../object-ref.ts";

@@ -1,6 +1,8 @@
 // Which objects a query is about.
+import { isTerminating } from "@keelson/api";
 import { isResource, keyOfRef, type ObjectRef, type ResourceRef } from "../object-ref.ts";
 import type { IndexView, Row } from "../revision-index.ts";
+import type { LoadedChange } from "../reader.ts";
 
 export type Scope = {
   /** One object, or with an empty name all of one resource. */
@@ -60,4 +62,9 @@ export function rowsForward(index: IndexView, scope: Scope, range: Range): Itera
   const within = (collection: ObjectRef): boolean =>
     isInScope(scope, collection) || (namespace !== "" && collection.resource === "namespaces");
   return index.forward(range.after, range.until, within).filter(({ ref }) => isInScope(scope, ref));
+}
+
+/** True for the request that deleted an object, whether it was removed at once or only marked. */
+export function startsDeletion({ before, after }: LoadedChange): boolean {
+  return before !== undefined && !isTerminating(before) && (after === undefined || isTerminating(after));
 }

@@ -5,7 +5,7 @@ import { type Change, changeOf } from "../change.ts";
 import { commandGapMs, pageItemsMax, undoObjectsMax } from "../limits.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
-import { helmRunOf } from "../undo/helm-run.ts";
+import { helmRunOf } from "../helm-run.ts";
 import { compacted } from "../when.ts";
 import { chainOf, effectsOf } from "./causes.ts";
 

@@ -1,7 +1,7 @@
 // Decides the cause that is stored with a change: from a known request, else from managedFields, else from the changes
 // around it. `authorFrom` says which, so that nothing inferred passes for recorded.
 import { controllerReference, textAt } from "@keelson/api";
-import type { WriteCause } from "@keelson/feeds";
+import type { WriteCause } from "@keelson/etcd-client";
 import { isRoutine } from "@keelson/history";
 import { HelmRuns } from "./helm-runs.ts";
 import { type KnownRequest, KnownRequests } from "./known-requests.ts";

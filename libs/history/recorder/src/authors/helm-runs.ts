@@ -1,7 +1,7 @@
 // Finds the program behind a deletion or a removed field that Helm made. Neither leaves a trace in managedFields, but
 // Helm marks the record of a release as pending while it works, and each object names its release in an annotation.
 import { type JsonObject, textAt } from "@keelson/api";
-import type { WriteCause } from "@keelson/feeds";
+import type { WriteCause } from "@keelson/etcd-client";
 import { isResource } from "@keelson/history";
 import { helmRunMs, helmRunsMax, helmTailMs } from "../limits.ts";
 import type { Difference } from "./reactions.ts";

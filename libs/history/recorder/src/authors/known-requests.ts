@@ -2,7 +2,7 @@
 // A request says which version it made only at the audit level RequestResponse. Otherwise it is matched by object,
 // action and time, and only if no other user's request fits as well.
 import { Deque } from "@keelson/base";
-import type { WriteCause } from "@keelson/feeds";
+import type { WriteCause } from "@keelson/etcd-client";
 import { keyOfRef, type ObjectRef } from "@keelson/history";
 import { auditWindowMs, requestKeptMs, requestsMax } from "../limits.ts";
 import { isComponentProgram, programOf } from "./programs.ts";

@@ -1,6 +1,6 @@
 // What the name of a program says about the author of a change. Pure.
 import { type JsonObject, textAt } from "@keelson/api";
-import type { WriteCause } from "@keelson/feeds";
+import type { WriteCause } from "@keelson/etcd-client";
 
 export const unknownAuthor = "(unknown)";
 export const controllerManager = "system:kube-controller-manager";

@@ -10,7 +10,7 @@ import {
   numberAt,
   textAt,
 } from "@keelson/api";
-import type { WriteCause } from "@keelson/feeds";
+import type { WriteCause } from "@keelson/etcd-client";
 import { builtinRef, isResource, keyOfRef, type ObjectRef, type Path, resourceName } from "@keelson/history";
 import { deletionReactionMs, reactionMs, recentChangesMax } from "../limits.ts";
 import { cleanerOf } from "./cleanups.ts";

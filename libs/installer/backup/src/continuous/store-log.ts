@@ -1,6 +1,6 @@
 // The store as a continuous backup sees it, and its implementation over gRPC.
 import { AppError, messageOf, must, text } from "@keelson/base";
-import { prefixRange } from "@keelson/feeds";
+import { prefixRange } from "@keelson/etcd-client";
 import { type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
 import { etcdserverpb, heldRevision, holdsPrefix, storepb } from "@keelson/wire";
 import type { Chunks } from "../chunks.ts";

@@ -1,7 +1,7 @@
 // How far a cluster is in encrypting its Secrets with its newest key. The record is in the store, outside /registry, so
 // a restore takes it back together with the Secrets that it describes. It names keys and holds none.
 import { AppError, text, utf8 } from "@keelson/base";
-import type { EtcdClient } from "@keelson/feeds";
+import type { EtcdClient } from "@keelson/etcd-client";
 
 const progressKey = "/keelson/encryption/progress";
 

@@ -3,7 +3,7 @@
 import { resources } from "@keelson/api";
 import { AppError, keyAfter, prefixEnd, startsWithBytes, text, utf8 } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
-import type { EtcdClient, StoreEntry } from "@keelson/feeds";
+import type { EtcdClient, StoreEntry } from "@keelson/etcd-client";
 import type { Keyring } from "./keyring.ts";
 
 export const secretsPrefix = "/registry/secrets/";

@@ -2,7 +2,7 @@
 // others follow; a local cluster has one file for all its API servers.
 import { AppError, must, unreachable, utf8 } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
-import { type EtcdClient, prefixRange } from "@keelson/feeds";
+import { type EtcdClient, prefixRange } from "@keelson/etcd-client";
 import { backupInventoriesPrefix, inventoryIn, removalOf, rolloutCopyName } from "@keelson/wire";
 import { addToKeyringFile, type Keyring, readKeyring, withNewestKeyActive, withNewKey } from "./keyring.ts";
 import { describeUnfinished, type EncryptionFacts, holderOf, nextStep } from "./next-step.ts";

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { keyOf, resources, type Secret } from "@keelson/api";
-import { createMemoryApi } from "@keelson/control/memory-api";
+import { createMemoryApi } from "@keelson/memory-api";
 import { createCa, issueCertificate, nodeUser, renderKubeconfig } from "@keelson/pki";
 import { createVirtualClock } from "@keelson/sim";
 import { afterAll, beforeEach, expect, test } from "vitest";

@@ -7,7 +7,7 @@ import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock } from "@keelson/adapters/node";
 import { type ContinuousSettings, fileError } from "@keelson/backup";
 import { AppError, messageOf } from "@keelson/base";
-import { createEtcdClient, type EtcdClient, prefixRange, type StoreEntry } from "@keelson/feeds";
+import { createEtcdClient, type EtcdClient, prefixRange, type StoreEntry } from "@keelson/etcd-client";
 import type { Logger } from "@keelson/ports";
 import { open, seal } from "../api/sealed.ts";
 import type { MachineFiles } from "../files.ts";

@@ -1,6 +1,6 @@
 // Proves, on a stepped clock, that machines share a schedule: one backup per interval despite wrong clocks, restarts and losses.
 import type { BackupLocation } from "@keelson/backup";
-import type { StoreEntry, StoreWrite } from "@keelson/feeds";
+import type { StoreEntry, StoreWrite } from "@keelson/etcd-client";
 import { expect, test } from "vitest";
 import { pollMs } from "./limits.ts";
 import { type BackupSchedule, type ScheduleClient, ScheduleStore } from "./schedule-store.ts";

@@ -1,6 +1,6 @@
 // Proves how many workers run DNS, and that a worker gets queries only while it is chosen and answers.
 import { type Node, resources } from "@keelson/api";
-import { createMemoryApi } from "@keelson/control/memory-api";
+import { createMemoryApi } from "@keelson/memory-api";
 import type { Clock, NetProbe } from "@keelson/ports";
 import { expect, test } from "vitest";
 import { encodeReport, reportAnnotation } from "../status/machine-report.ts";

@@ -9,7 +9,7 @@ import {
   readProgress,
   unfinishedEncryption,
 } from "@keelson/components/encryption";
-import { type ConnectedEtcdClient, prefixRange } from "@keelson/feeds";
+import { type ConnectedEtcdClient, prefixRange } from "@keelson/etcd-client";
 import { textOf } from "@keelson/pki";
 import { withAdmin } from "../api/api-access.ts";
 import { awaitedBackup } from "../backup/first-backup.ts";

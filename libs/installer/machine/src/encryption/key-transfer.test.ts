@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { text, utf8 } from "@keelson/base";
 import { holderOf, keyringFileName, readKeyring } from "@keelson/components/encryption";
-import type { StoreEntry } from "@keelson/feeds";
+import type { StoreEntry } from "@keelson/etcd-client";
 import { expect, onTestFinished, test } from "vitest";
 import { machineFiles, type MachineFiles } from "../files.ts";
 import { encryptionFiles, ensureEncryptionFiles } from "../pki/shared-keys.ts";

@@ -16,7 +16,7 @@ import {
   parseKeyring,
   renderKeyring,
 } from "@keelson/components/encryption";
-import { type EtcdClient, prefixRange, type StoreEntry } from "@keelson/feeds";
+import { type EtcdClient, prefixRange, type StoreEntry } from "@keelson/etcd-client";
 import { createEnvelopeKeys, decryptWith, encryptTo, textOf } from "@keelson/pki";
 import { eventually } from "../api/api-access.ts";
 import { open, seal } from "../api/sealed.ts";

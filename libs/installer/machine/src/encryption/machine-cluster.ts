@@ -2,7 +2,7 @@
 // waited for before a step is safe.
 import { resources } from "@keelson/api";
 import { type EncryptedCluster, type KeyHolder, keyringFileName } from "@keelson/components/encryption";
-import type { ConnectedEtcdClient } from "@keelson/feeds";
+import type { ConnectedEtcdClient } from "@keelson/etcd-client";
 import { refused, withAdmin } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
 import { decodeReport, reportAnnotation } from "../status/machine-report.ts";

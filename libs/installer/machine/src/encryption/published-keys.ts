@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { must, text, utf8 } from "@keelson/base";
 import { holderOf, type KeyHolder, keyringFileName, readKeyring } from "@keelson/components/encryption";
-import { type ConnectedEtcdClient, prefixRange } from "@keelson/feeds";
+import { type ConnectedEtcdClient, prefixRange } from "@keelson/etcd-client";
 import { etcdserverpb } from "@keelson/wire";
 import type { MachineFiles } from "../files.ts";
 import { encryptionFlag, valueOfFlag } from "../flag-files/file-flags.ts";

@@ -1,7 +1,7 @@
 // The nodes that this machine's proxy cannot reach or monitor, as problems of `keelson status`.
 import { createNodeHttpClient } from "@keelson/adapters/http";
+import { fetchReport } from "@keelson/avoided-nodes";
 import { AppError } from "@keelson/base";
-import { fetchReport } from "@keelson/control/avoided-nodes";
 import type { Report, ReportedNode } from "@keelson/reachability";
 import { nodeProxyAddress } from "../listeners.ts";
 import type { Problem } from "../problem.ts";

@@ -1,7 +1,7 @@
 // A store client with retries and true outcomes, for callers that need more than single calls on a channel.
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock } from "@keelson/adapters/node";
-import { type ConnectedEtcdClient, createEtcdClient } from "@keelson/feeds";
+import { type ConnectedEtcdClient, createEtcdClient } from "@keelson/etcd-client";
 import type { Logger } from "@keelson/ports";
 import { clientUrl } from "../listeners.ts";
 import type { StoreAccess } from "./store-access.ts";

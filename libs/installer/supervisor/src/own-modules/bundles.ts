@@ -26,7 +26,7 @@ export type BundleRecord = {
 /** The programs outside services/, by name: the folder of each one's main module. */
 const otherPrograms: ReadonlyMap<string, string> = new Map([
   ["envtest", "libs/testing/envtest/src"],
-  ["plan", "libs/history/plan/src"],
+  ["plan", "libs/preview/plan/src"],
   // A checkout runs its chaos scenarios from their sources.
   ...(isInstalled ? [["chaos", "chaos"] as const] : []),
 ]);

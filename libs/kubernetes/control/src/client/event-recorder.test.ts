@@ -1,7 +1,7 @@
 // Tests Event aggregation, the per-object rate limit and the pacing of bursts. Virtual time, in-memory API.
 import type { EventNote } from "@keelson/api";
 import { createPrng } from "@keelson/base";
-import { createMemoryApi, type MemoryApi } from "@keelson/control/memory-api";
+import { createMemoryApi, type MemoryApi } from "@keelson/memory-api";
 import { createScope } from "@keelson/process";
 import { createVirtualClock, silentTelemetry, type VirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it } from "vitest";

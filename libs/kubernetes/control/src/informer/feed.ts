@@ -11,9 +11,10 @@ import {
   type ResourceType,
 } from "@keelson/api";
 import { AppError, emptyBytes, must, startsWithBytes, text, utf8 } from "@keelson/base";
+import { traceOfCause } from "@keelson/etcd-client";
+import type { RepairSink, RepairSource, ResourceEvent } from "@keelson/eventlog-loops";
 import type { Clock, Timer } from "@keelson/ports";
 import type { RevisionEvent } from "@keelson/wire";
-import { type RepairSink, type RepairSource, type ResourceEvent, traceOfCause } from "@keelson/feeds";
 import { withoutOwners } from "../client/managed-fields.ts";
 import { revisionPauseMs } from "./limits.ts";
 import { logResource, objectKeyOf, storageKey } from "./storage-key.ts";

@@ -2,11 +2,11 @@
 // compaction, and do the same over the event log. Virtual time, in-memory API.
 import { resources, type ConfigMap, type ResourceType } from "@keelson/api";
 import { createPrng, utf8 } from "@keelson/base";
-import { createMemoryApi, type MemoryApi } from "@keelson/control/memory-api";
+import type { ResourceFeed } from "@keelson/eventlog-loops";
+import { createMemoryApi, type MemoryApi } from "@keelson/memory-api";
 import type { Logger, OwnedScope } from "@keelson/ports";
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import { describe, expect, it } from "vitest";
-import type { ResourceFeed } from "@keelson/feeds";
 import { createScope } from "@keelson/process";
 import type { Informers } from "./contract.ts";
 import { createInformers, type FeedHooks } from "./informers.ts";

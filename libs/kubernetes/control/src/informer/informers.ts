@@ -3,10 +3,11 @@
 // otherwise from that watch directly. An informer relists only when the history it needs has been compacted.
 import { resourceId, type ObjectKey, type ObjectLike, type ResourceType } from "@keelson/api";
 import { AppError, assert, nextBackoffMs, type Prng } from "@keelson/base";
+import { undelivered } from "@keelson/etcd-client";
+import type { RepairSource, ResourceEvent, ResourceFeed } from "@keelson/eventlog-loops";
 import type { Clock, Logger, OwnedScope, Scope } from "@keelson/ports";
 import { untilStopped } from "@keelson/process";
 import type { ApiClient } from "../client/contract.ts";
-import { type RepairSource, type ResourceEvent, type ResourceFeed, undelivered } from "@keelson/feeds";
 import type { Informer, InformerOptions, Informers, InformerSource } from "./contract.ts";
 import { apiRepairSource, decodeFeedEvent, isOpaque, sharesRevisions } from "./feed.ts";
 import { ResourceInformer } from "./informer.ts";

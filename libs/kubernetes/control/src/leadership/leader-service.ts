@@ -1,7 +1,7 @@
 // A leader-elected service. Standbys keep their informers running, so a takeover needs one Lease write and no relist.
 import { type EventSubject, objectKey } from "@keelson/api";
 import { createPrng, toHex, type Prng } from "@keelson/base";
-import { createResourceFeed } from "@keelson/feeds";
+import { createResourceFeed } from "@keelson/eventlog-loops";
 import type { Clock, Entropy, EventBus, HttpClient, Lifelines, OwnedScope, Scope, Telemetry } from "@keelson/ports";
 import type { Service } from "@keelson/process";
 import { meterHttpClient } from "../client/metered-http.ts";

@@ -1,7 +1,7 @@
 // Proves that the instances of a published Service remove a lost one within seconds, and do not fight over a live one.
 import { type EndpointSlice, resources } from "@keelson/api";
 import { createPrng } from "@keelson/base";
-import { createMemoryApi } from "@keelson/control/memory-api";
+import { createMemoryApi } from "@keelson/memory-api";
 import type { NetProbe } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";

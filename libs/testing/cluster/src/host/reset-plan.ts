@@ -2,7 +2,7 @@
 // also see without a reset: where no update could lead back, the object is deleted and created again.
 import { decodeStored, fieldAt } from "@keelson/api";
 import { equalBytes } from "@keelson/base";
-import type { StoreEntry } from "@keelson/feeds";
+import type { StoreEntry } from "@keelson/etcd-client";
 import { erasuresPrefix, holdsPrefix } from "@keelson/wire";
 
 /** The store's entries by key. */

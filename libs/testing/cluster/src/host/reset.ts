@@ -1,7 +1,7 @@
 // Writes the state of an earlier revision back into the store. Each write is a revision of its own, so that a watch can
 // resume anywhere. It bypasses the API server, and with it finalizers, admission and conversion webhooks.
 import { AppError, assert, text } from "@keelson/base";
-import { type EtcdClient, prefixRange, type StoreWrite, type WriteCause } from "@keelson/feeds";
+import { type EtcdClient, prefixRange, type StoreWrite, type WriteCause } from "@keelson/etcd-client";
 import { isErasedValue } from "@keelson/wire";
 import type { ResetResult } from "../contract.ts";
 import { planReset, type ResetWrite, type State } from "./reset-plan.ts";

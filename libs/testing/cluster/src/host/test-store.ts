@@ -2,7 +2,7 @@
 // closed during a reset. The gate also rejects the later writes of a request that arrived before the reset ended, such
 // as one that waited for a webhook: it was decided on a state that is gone.
 import { AppError } from "@keelson/base";
-import type { EtcdClient, StoreWriteOptions } from "@keelson/feeds";
+import type { EtcdClient, StoreWriteOptions } from "@keelson/etcd-client";
 import type { Clock } from "@keelson/ports";
 import { createMemoryStore, type LocalStore } from "@keelson/service-apiserver";
 import type { RevisionRecord } from "@keelson/wire";

@@ -1,10 +1,10 @@
 // The server in the operator's kubeconfig. It passes bodies through as bytes, so JSON and protobuf work alike, and
 // leaves the faults to the Injector of the current run.
 import { type FailureStatus, failure, serviceUnavailable } from "@keelson/api";
-import { repeatedAmong } from "@keelson/relay";
 import { AppError, messageOf, utf8 } from "@keelson/base";
 import type { HttpHandler, HttpHeaders, HttpOrigin, HttpRequest, HttpResponse } from "@keelson/ports";
 import { parseQuery, parseRequestInfo, type RequestInfo } from "@keelson/rest";
+import { repeatedAmong } from "@keelson/stream-proxy";
 import { requestBytesMax } from "../limits.ts";
 import type { Answer, Injector } from "./injector.ts";
 

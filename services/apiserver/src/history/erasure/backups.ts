@@ -1,6 +1,6 @@
 // The backups and safety copies of a cluster of machines, as its control planes have published them in the store.
 import { equalBytes, text } from "@keelson/base";
-import { type EtcdClient, prefixRange } from "@keelson/feeds";
+import { type EtcdClient, prefixRange } from "@keelson/etcd-client";
 import type { PendingPlace } from "@keelson/history/erasure";
 import { backupInventoriesPrefix, type BackupInventory, erasuresPrefix, inventoryIn, removalOf } from "@keelson/wire";
 import type { ObjectStore } from "../../storage/object-store.ts";

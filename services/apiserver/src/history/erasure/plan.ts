@@ -2,7 +2,7 @@
 // although their versions are gone by then: each erasure key notes its owner and its nodes.
 import { type JsonObject, textAt } from "@keelson/api";
 import { AppError, keyAfter, text } from "@keelson/base";
-import { type EtcdClient, type KeyErasure, prefixRange } from "@keelson/feeds";
+import { type EtcdClient, type KeyErasure, prefixRange } from "@keelson/etcd-client";
 import { bareTypeOf, displayName, isResource, keyOfRef, lastVersion, type ObjectRef } from "@keelson/history";
 import { plainRef, type Reader, refOfKey, resourceName } from "@keelson/history";
 import {

@@ -2,15 +2,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "@keelson/base";
 import type { Query } from "@keelson/control";
-import {
-  applyUndo,
-  type Change,
-  isSecret,
-  lossId,
-  type Remark,
-  type UndoPlan,
-  type UndoSession,
-} from "@keelson/history";
+import { type Change, isSecret } from "@keelson/history";
+import { applyUndo, lossId, type Remark, type UndoPlan, type UndoSession } from "@keelson/undo";
 import { describeCluster } from "../../history/cluster-name.ts";
 import { requireConfirmation } from "../../history/confirm.ts";
 import type { Connection } from "../../history/connection.ts";

@@ -1,10 +1,11 @@
 // `keelson why`: what is wrong with a cluster, a namespace or an object, and the changes that led to it.
 import { resolve } from "node:path";
 import { AppError, shellWord } from "@keelson/base";
-import { type Change, type Explanation, isComponent, resourceName } from "@keelson/history";
-import type { LogOptions, Report } from "@keelson/history/examine";
+import { type Change, isComponent, resourceName } from "@keelson/history";
 import type { FlagSpec } from "@keelson/process";
 import { layoutOf } from "@keelson/supervisor";
+import type { Explanation } from "@keelson/why";
+import type { LogOptions, Report } from "@keelson/why/examine";
 import type { Connection } from "../../history/connection.ts";
 import { fileFlag, historyCommand, type Run, scopeFlags, scopeOf, takeObject } from "../../history/history-command.ts";
 import { type Extent, printLimits } from "../../history/recording-limits.ts";

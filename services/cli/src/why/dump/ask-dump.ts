@@ -2,8 +2,8 @@
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { AppError, documentText, messageOf } from "@keelson/base";
 import { isMissingLog, logBytesMax, type LogRequest } from "@keelson/findings";
-import type { LogOptions, Question, Report } from "@keelson/history/examine";
-import { type Dump, examineDump } from "@keelson/history";
+import { type Dump, examineDump } from "@keelson/why";
+import type { LogOptions, Question, Report } from "@keelson/why/examine";
 import { documentsIn, splitLogs } from "./documents.ts";
 import { type DumpFile, type DumpFiles, openDump, tooLarge } from "./files.ts";
 import * as limits from "./limits.ts";

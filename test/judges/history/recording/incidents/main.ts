@@ -2,8 +2,9 @@
 // is `kubectl`, nothing states a cause, watches lag by up to `lagMs`, and outages lose changes. Exit code 1 if the change
 // of somebody innocent is named, or if a change is attributed to the wrong kind of author.
 import { createPrng, messageOf, text } from "@keelson/base";
-import type { WriteCause } from "@keelson/feeds";
-import { type Change, type Explanation, keyOfRef, type Wait } from "@keelson/history";
+import type { WriteCause } from "@keelson/etcd-client";
+import { type Change, keyOfRef } from "@keelson/history";
+import type { Explanation, Wait } from "@keelson/why";
 import { runModelSeeds } from "../../../../sim/model-main.ts";
 import type { Cluster } from "../../cluster.ts";
 import { generateIncident, type Incident, type Observer, runIncident } from "../../incidents/incident.ts";

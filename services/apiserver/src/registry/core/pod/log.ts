@@ -3,7 +3,7 @@ import { messageOf } from "@keelson/base";
 import { badRequest, internalError, type KubeObject, objectsAt, stringAt } from "@keelson/api";
 import { first } from "@keelson/rest";
 import type { ByteStream, ClientTls, HttpClientResponse } from "@keelson/ports";
-import { proxyResponse, translate } from "@keelson/relay";
+import { proxyResponse, translate } from "@keelson/stream-proxy";
 import { readingProtocols, ReadingTranslator } from "@keelson/streams";
 import { containerOf, kubeletOf } from "../../../egress/kubelet.ts";
 import { kubeletLogMs, unreadyKubeletLogMs } from "../../../limits.ts";

@@ -3,7 +3,7 @@
 import { messageOf } from "@keelson/base";
 import { badRequest, internalError, type KubeObject, stringAt } from "@keelson/api";
 import type { ClientTls, HttpUpgrade } from "@keelson/ports";
-import { proxyUpgrade, translate } from "@keelson/relay";
+import { proxyUpgrade, translate } from "@keelson/stream-proxy";
 import { ExecTranslator, kubeletQuery, streamsOfApi, type Translator, TunnelTranslator } from "@keelson/streams";
 import { containerOf, kubeletOf } from "../../../egress/kubelet.ts";
 import { forwardRefusal } from "../../../egress/upgrade-refusal.ts";

@@ -1,0 +1,39 @@
+// The entry point of leader-elected services.
+import { hostname } from "node:os";
+import { createNodeHttpClient } from "@keelson/adapters/http";
+import { openEventBus } from "@keelson/adapters/nats";
+import {
+  type BaseWorld,
+  createNodeLifelines,
+  createNodeSecrets,
+  type MainOptions,
+  runMain,
+} from "@keelson/adapters/node";
+import { traceHttpClient } from "@keelson/adapters/telemetry";
+import { toHex } from "@keelson/base";
+import { followKubeconfig } from "../client/live-kubeconfig.ts";
+import type { LeaderConfig } from "../leadership/leader-flags.ts";
+import type { LeaderWorld } from "../leadership/leader-service.ts";
+
+/** Runs a leader-elected service, configured by its flags, until the process is told to stop. */
+export async function runLeader<Config extends LeaderConfig>(
+  options: Omit<MainOptions<Config>, "create"> & {
+    readonly create: (world: BaseWorld & LeaderWorld, config: Config) => ReturnType<MainOptions<Config>["create"]>;
+  },
+): Promise<void> {
+  await runMain<Config>({
+    ...options,
+    create: (world, config) =>
+      options.create(
+        {
+          ...world,
+          httpClient: traceHttpClient(createNodeHttpClient({ http2: true }), world.telemetry),
+          api: followKubeconfig({ ...world, secrets: createNodeSecrets() }, config.kubeconfigFile),
+          eventBus: openEventBus(world, config.eventLog, options.name.replace("keelson-", "")),
+          lifelines: createNodeLifelines(world.lifeline, world.followers),
+          identity: `${hostname()}_${process.pid}_${toHex(world.entropy.bytes(4))}`,
+        },
+        config,
+      ),
+  });
+}
