@@ -23,6 +23,12 @@ export function storedFormat(storage: OrderedStorage): number {
   return readFormat(openTables(storage, currentGeneration(storage)));
 }
 
+/** The last entry that a state of an older format has applied; undefined for format 4. */
+export function appliedIndexToConvert(storage: OrderedStorage): number | undefined {
+  const tables = openTables(storage, currentGeneration(storage));
+  return readFormat(tables) === dataFormat ? undefined : OldTables.metaOf(tables).appliedIndex;
+}
+
 /** The free disk space that it takes to convert a database which has `usedBytes` in use. */
 export function roomToConvert(usedBytes: number): number {
   return Math.ceil(conversionGrowthMax * usedBytes) + 2 * conversionSpareBytes;

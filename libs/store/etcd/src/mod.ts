@@ -44,7 +44,7 @@ export {
 export type { DatabaseLoader } from "./database/database-loader.ts";
 export { readDatabaseStatus } from "./database/database-status.ts";
 export { dataFormat } from "@keelson/mvcc";
-export { noRoomToConvert, roomToConvert, storedFormat } from "./conversion.ts";
+export { appliedIndexToConvert, noRoomToConvert, roomToConvert, storedFormat } from "./conversion.ts";
 export { DumpFrames } from "./dump-frames.ts";
 export { clockWaitMs, type Rebirth, recoveryRevision, restoredPosition } from "./new-history.ts";
 export { isSnapshotBlock, snapshotBlockBytes, snapshotDigestBytes } from "./snapshot-file.ts";

@@ -25,8 +25,12 @@ export class OldTables implements SegmentSource {
 
   constructor(tables: Tables, stepSize: StepSize) {
     this.stepSize = stepSize;
-    this.meta = storepb.MetaRow.decode(must(tables.meta.get(metaKey), "tables with a format have their metadata"));
+    this.meta = OldTables.metaOf(tables);
     this.#tables = tables;
+  }
+
+  static metaOf(tables: Tables): storepb.MetaRow {
+    return storepb.MetaRow.decode(must(tables.meta.get(metaKey), "tables with a format have their metadata"));
   }
 
   /**

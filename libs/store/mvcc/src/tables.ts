@@ -61,9 +61,13 @@ export function setCurrentGeneration(storage: OrderedStorage, generation: Genera
 export function openTables(storage: OrderedStorage, generation: Generation): Tables {
   const table = (name: string): OrderedTable => storage.table(`${generation}.${name}`);
   const wide = (name: string): WideTable => new WideTable(table(name), table(`${name}.long`));
+  // Opening a table creates it, and formats 1 and 2 lack this one. A directory that is rejected must stay unchanged.
+  let values: WideTable | undefined;
   return {
     current: wide("current"),
-    values: wide("values"),
+    get values() {
+      return (values ??= wide("values"));
+    },
     graves: wide("graves"),
     events: table("events"),
     history: wide("history"),

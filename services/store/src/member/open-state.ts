@@ -1,7 +1,22 @@
 // Opens a member's state: converts an old data format, and undoes an interrupted entry.
-import { dataFormat, openStoreState, storedFormat, type StoreState, type StoreStateOptions } from "@keelson/etcd";
-import type { Logger, OrderedStorage } from "@keelson/ports";
-import { isDiskFull } from "@keelson/replication";
+import {
+  appliedIndexToConvert,
+  dataFormat,
+  openStoreState,
+  storedFormat,
+  type StoreState,
+  type StoreStateOptions,
+} from "@keelson/etcd";
+import type { Disk, Logger, OrderedStorage } from "@keelson/ports";
+import { isDiskFull, type RaftGroupConfig, readStoppedMember } from "@keelson/replication";
+
+/** A conversion is one way, so a directory whose WAL is damaged or missing is rejected before it begins. */
+export async function checkBeforeConversion(storage: OrderedStorage, disk: Disk, raft: RaftGroupConfig): Promise<void> {
+  const appliedIndex = appliedIndexToConvert(storage);
+  const { directory, clusterId, memberId } = raft;
+  if (appliedIndex !== undefined)
+    await readStoppedMember({ disk, directory, owner: { clusterId, memberId }, appliedIndex });
+}
 
 /** Unlike `createStoreState`, it lets the disk keep up. Throws AppError `disk.full` if a conversion does not fit. */
 export async function openState(options: StoreStateOptions, logger?: Logger): Promise<StoreState> {

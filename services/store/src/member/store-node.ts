@@ -32,7 +32,7 @@ import { LeaderWatch } from "./leader-watch.ts";
 import { runLeaseLoop } from "./lease-loop.ts";
 import { LeaseRenewals } from "./lease-renewals.ts";
 import { requestTimeoutBaseMs } from "./limits.ts";
-import { flushIfItFits, openState } from "./open-state.ts";
+import { checkBeforeConversion, flushIfItFits, openState } from "./open-state.ts";
 import { Proposer } from "./proposer.ts";
 import { Quota } from "./quota.ts";
 import { ReadBarrier } from "./read-barrier.ts";
@@ -124,6 +124,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   const { metrics, logger } = telemetry;
   const timeoutMs = requestTimeoutBaseMs + 2 * raft.electionMs;
   const random32 = (): number => options.entropy.bytes(4).reduce((value, byte) => value * 256 + byte, 0);
+  await checkBeforeConversion(storage, options.disk, raft);
   const state = await openState({ ...options, onDamage: options.onFatal }, logger);
   await purgeTables(state, options);
   const time = new ClusterClock({ monoMs: () => clock.monoMs(), appliedMs: () => state.clusterTimeMs });
