@@ -145,8 +145,9 @@ data: {colour: blue}
       const { store, apiservers, nats, processes } = await cluster.status();
       const servers = [...apiservers, ...store.endpoints];
       const before = await Promise.all(servers.map(shownSerial));
-      const monitors = nats.servers.map((_, i) => 27_056 + i);
-      const natsBefore = await Promise.all(monitors.map(natsView));
+      const natsPids = nats.servers.map((_, i) => processes.find(({ name }) => name === `nats-${i + 1}`)?.pid ?? 0);
+      const natsViews = () => Promise.all(natsPids.map((pid, i) => natsView(27_056 + i, pid)));
+      const natsBefore = await natsViews();
       const watch = spawn("kubectl", ["get", "configmaps", "--watch-only", "-o", "name"], {
         env: { ...process.env, KUBECONFIG: cluster.report.kubeconfig ?? "" },
       });
@@ -161,7 +162,7 @@ data: {colour: blue}
         expect(renewed.out).toContain("certificate for serving the Kubernetes API renewed\n");
         await eventually("new certificates", async () => {
           const now = await Promise.all(servers.map(shownSerial));
-          const natsNow = await Promise.all(monitors.map(natsView));
+          const natsNow = await natsViews();
           return (
             now.every((serial, i) => serial !== before[i]) &&
             natsNow.every((one, i) => one.loaded !== natsBefore[i]?.loaded)
@@ -175,7 +176,7 @@ data: {colour: blue}
       }
       // Clients choose their server at random, so one may have none, and on a busy machine one may come and go for other
       // reasons. Servers that cut their clients cut them all.
-      const natsAfter = await Promise.all(monitors.map(natsView));
+      const natsAfter = await natsViews();
       const stayed = natsBefore.flatMap(({ clients }, i) => clients.map((id) => natsAfter[i]?.clients.includes(id)));
       expect(stayed.filter(Boolean).length).toBeGreaterThan(stayed.length / 2);
       const after = await cluster.status();

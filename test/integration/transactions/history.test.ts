@@ -37,7 +37,9 @@ it("undo brings a deleted Service back with its address and port", async () => {
 });
 
 it("a reader of the quota sees its change, and nothing of the request's user or object", async () => {
-  const shown = await askHistory<Shown>(test, `changes/${creation}`, await userWith(["resourcequotas"]));
+  const reader = await userWith(["resourcequotas"]);
+  const second = await create(core("services"), "second", { spec: { ports: [{ port: 80 }] } });
+  const shown = await askHistory<Shown>(test, `changes/${second}`, reader);
   expect(shown.change.object).toBe("resourcequota/q");
   expect(JSON.stringify(shown)).not.toMatch(/"ada"|service\/s/);
 });

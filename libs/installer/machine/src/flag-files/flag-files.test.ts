@@ -41,7 +41,7 @@ function machine(name: string, disk: Disk, extraArgs: ExtraArgs, role: MachineRo
 describe("finding files", () => {
   test("every flag of a control plane that looks like a file has a rule, or a reason to have none", () => {
     const notCarried =
-      /^(apiserver\.(log-store-servers-file|runtime-config)|store\.(peer-addresses-file|discovery-.*))$/;
+      /^(apiserver\.(log-store-servers-file|runtime-config|default-encryption-config|monitoring-password-file)|store\.(peer-addresses-file|discovery-.*))$/;
     const reference = readFileSync(join(import.meta.dirname, "../../../../../docs/reference/flags.md"), "utf8");
     const named = reference.split(/^## keelson-/m).flatMap((section) => {
       const [process = ""] = section.split("\n", 1);
