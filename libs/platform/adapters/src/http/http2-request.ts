@@ -1,7 +1,6 @@
 // The client side of one request on an HTTP/2 stream. The response body is streamed, with back-pressure on the server.
 // Created by http2-origin.ts.
-import { validateHeaderValue } from "node:http";
-import { AppError, messageOf, toHeaderValue } from "@keelson/base";
+import { AppError, toHeaderValue } from "@keelson/base";
 import { errorCode, HeaderList, joinValues, type MessageHead, type Stream } from "@keelson/http2";
 import type { HttpClientRequest, HttpClientResponse, HttpHeaders } from "@keelson/ports";
 import type { CallLink, LinkCall } from "../grpc/client-link.ts";
@@ -199,11 +198,8 @@ function requestHead(request: HttpClientRequest, authority: string): HeaderList 
 
 /** Rejects what HTTP/1.1 rejects. A character that is no byte would otherwise be sent as another one. */
 function field(name: string, value: string): [string, string] {
-  try {
-    validateHeaderValue(name, value);
-  } catch (error) {
-    throw new AppError("net.unreachable", messageOf(error), { retryable: true, cause: error });
-  }
+  if (/[^\t\x20-\x7e\x80-\xff]/.test(value))
+    throw new AppError("net.unreachable", `the header ${name} has an invalid character`, { retryable: true });
   return [name, value];
 }
 
