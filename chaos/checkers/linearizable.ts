@@ -1,6 +1,7 @@
 // Checks a history for linearizability against the store's log. Every change has a revision, so no search is needed:
 // each response must equal the replay of the log at its revision, and a call that began after another returned must not
 // be ordered before it. It is linear in the history, apart from one sort.
+import { firstPassing } from "@keelson/base";
 import type { Violation } from "../contract.ts";
 import type { LogEvent, Operation } from "../traffic/history.ts";
 
@@ -47,14 +48,8 @@ function replay(log: readonly LogEvent[]): Model {
 
 function at(model: Model, key: string, revision: number): Version | undefined {
   const versions = model.versions.get(key) ?? [];
-  let low = 0;
-  let high = versions.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((versions[middle]?.revision ?? 0) <= revision) low = middle + 1;
-    else high = middle;
-  }
-  return versions[low - 1];
+  const later = firstPassing(0, versions.length, (i) => (versions[i]?.revision ?? 0) > revision);
+  return versions[later - 1];
 }
 
 function checkResponse(operation: Operation, model: Model): string | undefined {

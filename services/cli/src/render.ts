@@ -1,6 +1,7 @@
 // Human-readable output: the summary after a start and the status table.
 import { resolve } from "node:path";
 import { type ClusterReport, type ProcessReport, sourceEnding, usualDataDir } from "@keelson/supervisor";
+import { alignColumns } from "./columns.ts";
 
 /** Printed when a whole cluster is ready. */
 export function clusterWelcome(report: ClusterReport, tookMs: number, last: string): string {
@@ -88,15 +89,8 @@ export function lagText(lagMs: number | undefined): string {
 
 /** Columns as wide as their widest cell, `gap` apart; the first row is the header. */
 export function table(rows: readonly (readonly string[])[], gap = 2): string {
-  const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => (row[column] ?? "").length)));
-  return rows
-    .map((row) =>
-      row
-        .map((cell, i) => cell.padEnd(widths[i] as number))
-        .join(" ".repeat(gap))
-        .trimEnd(),
-    )
-    .join("\n");
+  const { lines } = alignColumns(rows, { widthOf: (cell) => cell.length, gap, columns: rows[0]?.length ?? 0 });
+  return lines.map((line) => line.join("").trimEnd()).join("\n");
 }
 
 function stateOf(process: ProcessReport): string {

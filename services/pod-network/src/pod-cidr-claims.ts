@@ -2,6 +2,7 @@
 // would take another node's traffic. The older Node wins: the API server sets its creation time, and its range never
 // changes.
 import type { CidrRange, Node } from "@keelson/api";
+import { firstPassing } from "@keelson/base";
 
 /** Oldest first, in the same order on every node. */
 export function byAge(nodes: readonly Node[]): readonly Node[] {
@@ -19,16 +20,10 @@ export class ClaimedRanges {
 
   /** False, and nothing is claimed, if the range overlaps an earlier one. */
   claim(range: CidrRange): boolean {
-    let low = 0;
-    let high = this.#ranges.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#ranges[middle] as CidrRange).last < range.first) low = middle + 1;
-      else high = middle;
-    }
-    const next = this.#ranges[low];
+    const place = firstPassing(0, this.#ranges.length, (at) => (this.#ranges[at] as CidrRange).last >= range.first);
+    const next = this.#ranges[place];
     if (next !== undefined && next.first <= range.last) return false;
-    this.#ranges.splice(low, 0, range);
+    this.#ranges.splice(place, 0, range);
     return true;
   }
 }

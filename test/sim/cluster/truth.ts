@@ -1,7 +1,7 @@
 // The ground truth: every object that the store ever held, by revision, built from the ledger. Everything that a client
 // sees is compared with it.
 import { isJsonObject, type KubeObject } from "@keelson/api";
-import { must, text } from "@keelson/base";
+import { firstPassing, must, text } from "@keelson/base";
 import type { Ledger } from "../store/ledger.ts";
 
 export type Version = {
@@ -62,14 +62,8 @@ export class Truth {
   /** As it was at a revision; undefined when it was not there. */
   at(key: string, revision: number): Version | undefined {
     const history = this.history(key);
-    let low = 0;
-    let high = history.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (must(history[middle], "in range").revision <= revision) low = middle + 1;
-      else high = middle;
-    }
-    const found = history[low - 1];
+    const later = firstPassing(0, history.length, (i) => must(history[i], "in range").revision > revision);
+    const found = history[later - 1];
     return found?.object === undefined ? undefined : found;
   }
 
@@ -94,14 +88,7 @@ export class Truth {
   nextAfter(prefix: string, revision: number): TruthChange | undefined {
     this.catchUp();
     const log = this.#logs.get(prefix) ?? [];
-    let low = 0;
-    let high = log.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (must(log[middle], "in range").next.revision <= revision) low = middle + 1;
-      else high = middle;
-    }
-    return log[low];
+    return log[firstPassing(0, log.length, (i) => must(log[i], "in range").next.revision > revision)];
   }
 
   resources(): IterableIterator<string> {

@@ -158,7 +158,12 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   },
   "libs/installer/backup": {
     layer: 4,
-    sameLayer: ["@keelson/adapters/http1-pool", "@keelson/adapters/ignored-directory", "@keelson/adapters/zstd"],
+    sameLayer: [
+      "@keelson/adapters/directories",
+      "@keelson/adapters/http1-pool",
+      "@keelson/adapters/ignored-directory",
+      "@keelson/adapters/zstd",
+    ],
     libraries: [/^node:/, "aws4fetch", "@rgrove/parse-xml"],
   },
   "libs/installer/components": {

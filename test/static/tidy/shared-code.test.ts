@@ -32,6 +32,18 @@ const shared: readonly Shared[] = [
     ],
   },
   {
+    name: "binary search",
+    owners: ["libs/platform/base/src/binary-search.ts"],
+    pattern: /\belse (?:low|from) = middle \+ 1;|\belse (?:high|to) = middle;/,
+    examples: ["else low = middle + 1;", "else high = middle;"],
+  },
+  {
+    name: "choosing a text's encoding",
+    owners: ["libs/platform/base/src/document-text.ts"],
+    pattern: /"utf-16[lb]e"/,
+    examples: ['new TextDecoder("utf-16le")'],
+  },
+  {
     name: "IPv6 parsing",
     owners: ["libs/platform/base/src/ip.ts"],
     pattern: /\.(?:split|indexOf)\("::"/,

@@ -1,6 +1,7 @@
 // The past is no more readable than it was: a user may read a version of an object only if they could read the object
 // when that version was last current, which is at the revision before the change that replaced or deleted it. The
 // permission to read it now is needed as well, and is checked by the callers.
+import { firstPassing } from "@keelson/base";
 import { keyOfRef, type ObjectRef } from "./object-ref.ts";
 import type { IndexView, Row } from "./revision-index.ts";
 import type { RevisionSet } from "./revision-set.ts";
@@ -67,13 +68,7 @@ export class PastRule {
       if (row === undefined) break;
       rows.push(row);
     }
-    let low = 0;
-    let high = rows.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((rows[middle] as Row).revision > revision) low = middle + 1;
-      else high = middle;
-    }
-    return rows[low - 1];
+    const notLater = firstPassing(0, rows.length, (at) => (rows[at] as Row).revision <= revision);
+    return rows[notLater - 1];
   }
 }

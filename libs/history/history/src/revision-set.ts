@@ -1,4 +1,5 @@
 // A set of revisions, such as those at which a user had a permission.
+import { firstPassing } from "@keelson/base";
 
 /** `from` is included and `until` is not. `until` is Infinity for a period that has not ended. */
 export type Period = { readonly from: number; readonly until: number };
@@ -76,13 +77,6 @@ export class RevisionSet {
 
   /** The position of the first period that has this revision or a later one. */
   #firstEndingAfter(revision: number): number {
-    let low = 0;
-    let high = this.periods.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.periods[middle] as Period).until > revision) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return firstPassing(0, this.periods.length, (at) => (this.periods[at] as Period).until > revision);
   }
 }

@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { createReadStream, rmSync, statSync } from "node:fs";
 import { open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { syncDirectory } from "@keelson/adapters/directories";
 import type { Chunks } from "./chunks.ts";
 import { fileError } from "./errors.ts";
 import type { BackupStorage } from "./storage.ts";
@@ -36,7 +37,11 @@ export function directoryStorage(directory: string): BackupStorage {
         await handle.close();
         rmSync(locate(part), { force: true });
       }
-      await syncDirectory(directory);
+      // The new name must be durable before retention removes older backups.
+      await syncDirectory(directory).catch((error: unknown) => {
+        // Some network file systems cannot sync a directory.
+        if ((error as NodeJS.ErrnoException).code !== "EINVAL") throw error;
+      });
     });
   return {
     locate,
@@ -57,20 +62,6 @@ export function directoryStorage(directory: string): BackupStorage {
     write,
     put: (file, contents) => write(file, contents, undefined),
   };
-}
-
-/** The new name must be durable before retention removes older backups. */
-async function syncDirectory(directory: string): Promise<void> {
-  if (process.platform === "win32") return; // it cannot sync a directory
-  const handle = await open(directory, "r");
-  try {
-    await handle.sync();
-  } catch (error) {
-    // Some network file systems cannot sync a directory.
-    if ((error as NodeJS.ErrnoException).code !== "EINVAL") throw error;
-  } finally {
-    await handle.close();
-  }
 }
 
 async function explained<T>(action: string, run: () => Promise<T>): Promise<T> {

@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
-import { AppError } from "@keelson/base";
+import { AppError, lossyDocumentText } from "@keelson/base";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import { directoryStorage } from "./directory-storage.ts";
 import { fileError } from "./errors.ts";
@@ -103,8 +103,7 @@ function readEndpoint(text: string | undefined): string {
 function readCa(file: string): string {
   let text: string;
   try {
-    // PEM is ASCII, so this also reads UTF-16.
-    text = readFileSync(file, "latin1").replaceAll("\0", "");
+    text = lossyDocumentText(readFileSync(file));
   } catch (error) {
     throw fileError(`read ${file}`, error);
   }

@@ -1,6 +1,6 @@
 // The passphrase of a backup. The same words give the same key, whichever editor or keyboard wrote them.
 import { readFileSync } from "node:fs";
-import { AppError } from "@keelson/base";
+import { AppError, documentText } from "@keelson/base";
 import { fileError } from "./errors.ts";
 import { passphraseBytesMax } from "./limits.ts";
 
@@ -13,19 +13,11 @@ export function readPassphrase(file: string | undefined, env: Environment): stri
     return text === undefined ? undefined : normalise(text, "KEELSON_BACKUP_PASSPHRASE");
   }
   try {
-    return normalise(decodeText(readFileSync(file), file), file);
+    const text = documentText(readFileSync(file));
+    if (text === undefined) throw unusable(file, "is not text; save it as UTF-8");
+    return normalise(text, file);
   } catch (error) {
     throw fileError(`read the passphrase file ${file}`, error);
-  }
-}
-
-function decodeText(bytes: Buffer, source: string): string {
-  const mark = bytes.subarray(0, 2).toString("hex");
-  const encoding = mark === "fffe" ? "utf-16le" : mark === "feff" ? "utf-16be" : "utf-8";
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch {
-    throw unusable(source, "is not text; save it as UTF-8");
   }
 }
 

@@ -1,18 +1,20 @@
-// Decodes a text file in the encodings that editors use.
-import { strictText } from "./bytes.ts";
+// Decodes a text file that a user wrote: UTF-8, or UTF-16 with a byte order mark. The mark is not part of the text.
 
-const littleEndian = new TextDecoder("utf-16le", { fatal: true });
-const bigEndian = new TextDecoder("utf-16be", { fatal: true });
-
-/** UTF-8 with or without a byte order mark, or UTF-16 with one; undefined when it is neither. */
+/** Returns undefined if the bytes are not valid in their encoding. */
 export function documentText(bytes: Uint8Array): string | undefined {
-  const [first, second] = bytes;
-  const isLittle = first === 0xff && second === 0xfe;
-  const decoder = isLittle ? littleEndian : first === 0xfe && second === 0xff ? bigEndian : undefined;
-  if (decoder === undefined) return strictText(bytes)?.replace(/^\uFEFF/, "");
   try {
-    return decoder.decode(bytes);
+    return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
   } catch {
     return undefined; // a truncated or invalid character
   }
+}
+
+/** Turns invalid bytes into U+FFFD. It is for formats such as PEM and resolv.conf, whose comments may have any encoding. */
+export function lossyDocumentText(bytes: Uint8Array): string {
+  return new TextDecoder(encodingOf(bytes)).decode(bytes);
+}
+
+function encodingOf([first, second]: Uint8Array): string {
+  if (first === 0xff && second === 0xfe) return "utf-16le";
+  return first === 0xfe && second === 0xff ? "utf-16be" : "utf-8";
 }

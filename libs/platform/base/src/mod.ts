@@ -3,6 +3,7 @@ export { assert, AssertionFailure, must, unreachable } from "./assert.ts";
 export { backoffMs, nextBackoffMs, withJitter } from "./backoff.ts";
 export { decodeBase64, decodeBase64Loose, encodeBase64, encodeBase64Url } from "./base64.ts";
 export type { LogIndex, Revision, Term } from "./brand.ts";
+export { firstPassing } from "./binary-search.ts";
 export { logIndex, revision, term } from "./brand.ts";
 export {
   compareBytes,
@@ -33,7 +34,7 @@ export { Deque } from "./deque.ts";
 export { type DerElement, derElements, membersOf, oidOf, sequenceIn, tags } from "./der.ts";
 export { InFlightMap } from "./in-flight-map.ts";
 export { isDockerLogRecord, toCriLogRecord } from "./docker-log.ts";
-export { documentText } from "./document-text.ts";
+export { documentText, lossyDocumentText } from "./document-text.ts";
 export { formatDuration, parseDuration } from "./duration.ts";
 export { AppError, messageOf } from "./errors.ts";
 export { fnv32, fnv32Offset, fnv32Step, fnv32Text, fnv64 } from "./fnv.ts";

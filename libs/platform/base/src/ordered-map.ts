@@ -3,6 +3,7 @@
 // natively and which sort exactly like the bytes. Iteration survives changes made meanwhile: it goes on at the next
 // greater (or smaller) key. Used by the in-memory storage and by write buffers.
 import { must } from "./assert.ts";
+import { firstPassing } from "./binary-search.ts";
 
 const blockEntriesMax = 256;
 
@@ -172,23 +173,12 @@ export class OrderedMap<V> {
   }
 
   #search(name: string): Position {
-    let low = 0;
-    let high = this.#blocks.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >> 1;
-      const first = this.#blocks[middle]?.names[0];
-      if (first !== undefined && first <= name) low = middle;
-      else high = middle - 1;
-    }
-    const names = must(this.#blocks[low], "there is a first block").names;
-    let from = 0;
-    let to = names.length;
-    while (from < to) {
-      const middle = (from + to) >> 1;
-      if ((names[middle] as string) < name) from = middle + 1;
-      else to = middle;
-    }
-    return { block: low, at: from, found: names[from] === name };
+    const blocks = this.#blocks;
+    const isLater = (first: string | undefined): boolean => first === undefined || first > name;
+    const block = firstPassing(1, blocks.length, (i) => isLater(blocks[i]?.names[0])) - 1;
+    const { names } = must(blocks[block], "there is a first block");
+    const at = firstPassing(0, names.length, (i) => (names[i] as string) >= name);
+    return { block, at, found: names[at] === name };
   }
 
   /** Keys that arrive in order leave full blocks behind; others leave halves. */

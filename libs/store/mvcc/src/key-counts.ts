@@ -2,8 +2,16 @@
 // bounded size, and a row per block holds its first key and its count. A count sums whole blocks and reads keys only in
 // the two end blocks. Startup reads only the block rows. Call `added` and `removed` after each change of the table, and
 // `persist` at the end of the batch.
-import { assert, byteString, compareBytes, concatBytes, emptyBytes, equalBytes, must } from "@keelson/base";
-import { firstPassing } from "./binary-search.ts";
+import {
+  assert,
+  byteString,
+  compareBytes,
+  concatBytes,
+  emptyBytes,
+  equalBytes,
+  firstPassing,
+  must,
+} from "@keelson/base";
 import { countBlockKeysMax } from "./limits.ts";
 import { decodeU32, encodeU32 } from "./row-keys.ts";
 import type { Tables } from "./tables.ts";

@@ -4,8 +4,7 @@
 //
 // The ranges do not overlap, and none has a live key: a change to a key first cuts it out of its range.
 // Each is a row of the metadata table: 5, u64 number -> u64 revision │ u32 length of `from` │ from │ to
-import { compareBytes, concatBytes, keyAfter, prefixEnd } from "@keelson/base";
-import { firstPassing } from "./binary-search.ts";
+import { compareBytes, concatBytes, firstPassing, keyAfter, prefixEnd } from "@keelson/base";
 import { decodeU32, decodeU64, encodeU32, encodeU64 } from "./row-keys.ts";
 import type { Tables } from "./tables.ts";
 

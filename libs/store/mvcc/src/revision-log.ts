@@ -1,9 +1,8 @@
 // All revisions in order, grouped into segments. The newest segments are in memory. A segment is stored when the storage
 // commits (`settle`), and the table `events` then has a row under its first revision. It stays in memory for a while,
 // because most readers want recent revisions.
-import { assert, keyAfter, must } from "@keelson/base";
+import { assert, firstPassing, keyAfter, must } from "@keelson/base";
 import type { OrderedTable } from "@keelson/ports";
-import { firstPassing } from "./binary-search.ts";
 import type { RevisionRecord } from "./contract.ts";
 import { cachedSegmentBytesMax, indexMarksPerStep } from "./limits.ts";
 import type { LoggedRecords } from "./log/logged-records.ts";

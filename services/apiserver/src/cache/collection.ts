@@ -1,6 +1,6 @@
 // The objects of one resource and their recent changes. Changes are applied synchronously, so readers see state and
 // history at the same revision. A watcher is a position in the history.
-import { Deque, emptyBytes, equalBytes, OrderedMap, startsWithBytes } from "@keelson/base";
+import { Deque, emptyBytes, equalBytes, firstPassing, OrderedMap, startsWithBytes } from "@keelson/base";
 import { erasesPrefix } from "@keelson/wire";
 import { historyAgeMs, historyEventsMax, historyEventsMin } from "../limits.ts";
 import type { CachedObject } from "./cached-object.ts";
@@ -97,14 +97,8 @@ export class Collection {
   /** The position of the first change after `revision`; undefined when the history does not reach back that far. */
   positionAfter(revision: number): number | undefined {
     if (revision < this.#historyStart) return undefined;
-    let low = 0;
-    let high = this.#history.size;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (this.#history.at(middle).revision <= revision) low = middle + 1;
-      else high = middle;
-    }
-    return this.#firstSequence + low;
+    const history = this.#history;
+    return this.#firstSequence + firstPassing(0, history.size, (at) => history.at(at).revision > revision);
   }
 
   /** The change at a position below `end`; undefined when it has been dropped meanwhile. */

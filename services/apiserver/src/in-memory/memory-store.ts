@@ -1,6 +1,6 @@
 // The store in memory: revisions, history, compaction, watches. Written changes are handed to `onChange`, which a test
 // may delay to make the cache lag behind.
-import { AppError, compareBytes, equalBytes, must, prefixEnd, text, utf8 } from "@keelson/base";
+import { AppError, compareBytes, equalBytes, firstPassing, must, prefixEnd, text, utf8 } from "@keelson/base";
 import type {
   EtcdClient,
   StoreEntry,
@@ -274,13 +274,7 @@ function encodeCause(cause: unknown): Uint8Array {
 
 /** The position of the first of the ordered keys that is not below `key`. */
 function firstFrom(keys: readonly Uint8Array[], key: Uint8Array): number {
-  let [low, high] = [0, keys.length];
-  while (low < high) {
-    const middle = Math.floor((low + high) / 2);
-    if (compareBytes(must(keys[middle], "the position is in the list"), key) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstPassing(0, keys.length, (at) => compareBytes(must(keys[at], "the position is in the list"), key) >= 0);
 }
 
 /** Like the store's History service, a response ends with the value that reaches a megabyte. */

@@ -18,6 +18,7 @@ import { keyringFileName } from "@keelson/components/encryption";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import type { Command } from "../command.ts";
 import { asText, timelineLines } from "../render-timelines.ts";
+import { table } from "../render.ts";
 import { snapshotOfState, withScratchMember } from "../scratch-member.ts";
 import { momentFlags, passphraseOfFlag, withBackup } from "../with-backup.ts";
 import { checkBackup, usage } from "./snapshot.ts";
@@ -58,11 +59,12 @@ ${flagsHelp(listFlags)}`,
     if (parsed.values.json) context.out(`${JSON.stringify(backups)}\n`);
     else if (backups.length + timelines.length === 0) context.err(`no backups in ${storage.locate("")}\n`);
     else {
-      const row = (bytes: string, isEncrypted: string, location: string): string =>
-        `${bytes.padStart(12)}  ${isEncrypted.padEnd(9)}  ${location}\n`;
-      if (backups.length > 0) context.out(row("BYTES", "ENCRYPTED", "BACKUP"));
-      for (const { bytes, isEncrypted, location } of backups)
-        context.out(row(String(bytes), isEncrypted ? "yes" : "no", location));
+      const rows = backups.map(({ bytes, isEncrypted, location }) => [
+        String(bytes),
+        isEncrypted ? "yes" : "no",
+        location,
+      ]);
+      if (rows.length > 0) context.out(`${table([["BYTES", "ENCRYPTED", "BACKUP"], ...rows])}\n`);
       context.out(asText(timelines.flatMap(timelineLines)));
     }
     return 0;

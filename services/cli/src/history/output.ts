@@ -1,6 +1,7 @@
 // Writes the results of history commands. Everything that came from the cluster is printed as text: it can neither start
 // a new line nor control the terminal.
 import { styleText } from "node:util";
+import { alignColumns } from "../columns.ts";
 import type { CommandContext } from "../command.ts";
 import { clusterLine, type ClusterName } from "./cluster-name.ts";
 
@@ -64,16 +65,10 @@ export class Output {
    * may consist of several spans.
    */
   table(rows: readonly (readonly Span[])[], columns = rows[0]?.length ?? 0, { isContinued = false } = {}): void {
-    const widths = Array.from({ length: columns - 1 }, (_, column) =>
-      rows.reduce(
-        (widest, row) => Math.max(widest, widthOf(row[column] ?? "")),
-        isContinued ? (this.#widths[column] ?? 0) : 0,
-      ),
-    );
+    const widthsMin = isContinued ? this.#widths : [];
+    const { lines, widths } = alignColumns(rows, { widthOf, gap: 2, columns, widthsMin });
     this.#widths = widths;
-    const padding = (cell: Span, width: number | undefined): string =>
-      width === undefined ? "" : " ".repeat(width - widthOf(cell) + 2);
-    for (const row of rows) this.line(...row.flatMap((cell, column) => [cell, padding(cell, widths[column])]));
+    for (const line of lines) this.line(...line);
   }
 
   json(value: object): void {

@@ -1,5 +1,6 @@
 // A page of the index: columns for a run of row ids, and the names of the objects and users in them. A page owns its
 // names, so dropping it frees them, and a sealed page is a handful of heap objects whatever it holds.
+import { firstPassing } from "@keelson/base";
 
 /** The row ids that one page covers. */
 export const pageIds = 4_096;
@@ -78,13 +79,7 @@ export class RowPage<Owner> {
   positionFrom(offset: number): number {
     const { offsets } = this.columns;
     if (offset < this.length && offsets[offset] === offset) return offset;
-    let [low, high] = [0, this.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((offsets[middle] as number) < offset) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return firstPassing(0, this.length, (at) => (offsets[at] as number) >= offset);
   }
 
   ownerAt(position: number): Owner {

@@ -1,6 +1,6 @@
 // The rows of the index, by id. Ids increase and are never reused. Rows leave at the front, and from the middle when
 // the store has thinned its heartbeats, so ids have gaps.
-import { must } from "@keelson/base";
+import { firstPassing, must } from "@keelson/base";
 import { type LinkColumn, pageIds, RowPage } from "./row-page.ts";
 
 /** Where a row is stored. Valid until the table changes. */
@@ -92,14 +92,10 @@ export class RowTable<Owner> {
 
   /** An id that divides the rows whose value in an ascending column is above `value` from those before them. */
   firstAbove(column: "revisions" | "times", value: number): number {
-    let [low, high] = [this.#first, this.#end];
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      const place = this.from(middle);
-      if (place === undefined || (place.page.columns[column][place.at] as number) > value) high = middle;
-      else low = place.id + 1;
-    }
-    return low;
+    return firstPassing(this.#first, this.#end, (id) => {
+      const place = this.from(id);
+      return place === undefined || (place.page.columns[column][place.at] as number) > value;
+    });
   }
 
   nameOf(id: number): string {

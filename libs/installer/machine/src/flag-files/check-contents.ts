@@ -4,7 +4,7 @@ import { X509Certificate } from "node:crypto";
 import { resolve } from "node:path";
 import { createNodeCiphers } from "@keelson/adapters/ciphers";
 import { createNodeClock, createNodeEntropy } from "@keelson/adapters/node";
-import { AppError, documentText, text } from "@keelson/base";
+import { AppError, documentText, lossyDocumentText } from "@keelson/base";
 import type { StoredValue, ValueGroup } from "@keelson/service-apiserver/check-files";
 import { type FlagFile, isProvidedFile } from "./find-files.ts";
 
@@ -75,7 +75,7 @@ export async function flagFileProblems(files: readonly FlagFile[]): Promise<read
 /** Throws AppError `file.unreadable`. */
 function textAmong(files: readonly FlagFile[], path: string): string {
   const content = files.find((file) => file.path === resolve("/", path))?.content;
-  if (content !== undefined) return documentText(content) ?? text(content);
+  if (content !== undefined) return lossyDocumentText(content);
   if (isProvidedFile(resolve("/", path))) return "";
   throw new AppError("file.unreadable", `it needs ${path}, which is missing`);
 }

@@ -1,6 +1,7 @@
 // A map of objects that lists them in key order. The order is maintained incrementally, because a controller may list
 // ten thousand pods after every few changes.
 import type { ObjectKey } from "@keelson/api";
+import { firstPassing } from "@keelson/base";
 
 export class SortedStore<T> {
   readonly #objects = new Map<ObjectKey, T>();
@@ -76,11 +77,5 @@ type Listed<T> = {
 
 /** The first position from `from` on whose key is not less than `key`. */
 function positionOf(key: ObjectKey, keys: readonly ObjectKey[], from: number): number {
-  let [low, high] = [from, keys.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((keys[middle] as ObjectKey) < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstPassing(from, keys.length, (at) => (keys[at] as ObjectKey) >= key);
 }

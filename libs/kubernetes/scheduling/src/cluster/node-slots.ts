@@ -1,5 +1,6 @@
 // Assigns each node a small integer (its slot) for its lifetime, so that per-node data can be kept in arrays. Changes
 // are appended to a log; each consumer reads on from its last position and recomputes only the slots that changed.
+import { firstPassing } from "@keelson/base";
 import { changesKeptMax } from "../limits.ts";
 import type { NodeState } from "./node-state.ts";
 
@@ -78,15 +79,10 @@ export class NodeSlots {
 
   /** Position of this node name in the order, or its insertion point. */
   #placeOf(name: string): number {
-    let [low, high] = [0, this.#size];
+    const size = this.#size;
     // Lists arrive sorted, so most nodes are appended.
-    if (high > 0 && this.#nameAt(high - 1) < name) return high;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (this.#nameAt(middle) < name) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    if (size > 0 && this.#nameAt(size - 1) < name) return size;
+    return firstPassing(0, size, (place) => this.#nameAt(place) >= name);
   }
 
   #nameAt(place: number): string {

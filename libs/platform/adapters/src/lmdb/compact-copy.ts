@@ -1,10 +1,11 @@
 // A copy of an lmdb environment without its free pages, and the file operations that put it in the original's place.
 // Both files hold the same state and the rename is atomic, so a crash at any point leaves a usable database.
 // The rows are copied one by one, because the file that lmdb-js 3.5.6 writes with `backup(path, true)` can crash it.
-import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync } from "node:fs";
+import { mkdirSync, renameSync, rmSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { text } from "@keelson/base";
+import { syncDirectorySync } from "../node/directories.ts";
 import { databaseBytes, openRoot, openTree, type Root, type Tree } from "./environment.ts";
 import { FileReserve } from "./file-reserve.ts";
 import { commitSpareBytes, copyBytesMax, copyRowsMax } from "./limits.ts";
@@ -57,12 +58,7 @@ export function installCompactCopy(directory: string): void {
   // lmdb identifies an open environment by its lock file.
   rmSync(join(directory, "lock.mdb"));
   renameSync(join(copyDirectory(directory), "data.mdb"), join(directory, "data.mdb"));
-  const handle = openSync(directory, "r");
-  try {
-    fsyncSync(handle);
-  } finally {
-    closeSync(handle);
-  }
+  syncDirectorySync(directory);
 }
 
 /** Removes an unfinished copy without blocking the event loop, because freeing gigabytes can take seconds. */

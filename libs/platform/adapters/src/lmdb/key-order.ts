@@ -1,5 +1,6 @@
 // The byte order of numbered keys, computed lazily: writes pay nothing, and a range sorts in the keys added since the
 // last one.
+import { firstPassing } from "@keelson/base";
 import type { KeyNumbers } from "./key-numbers.ts";
 
 export class KeyOrder {
@@ -60,13 +61,6 @@ export class KeyOrder {
 
   /** Counts those of the first `end` sorted numbers for which `compare` is negative. */
   #countBelow(end: number, compare: (number: number) => number): number {
-    let low = 0;
-    let high = end;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (compare(this.#sorted[middle] as number) < 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return firstPassing(0, end, (at) => compare(this.#sorted[at] as number) >= 0);
   }
 }

@@ -1,5 +1,5 @@
 // Creates and syncs directories.
-import { existsSync, mkdirSync } from "node:fs";
+import { closeSync, existsSync, fsyncSync, mkdirSync, openSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
@@ -13,6 +13,7 @@ export function makeDirectories(path: string, mode = 0o700): void {
   for (const directory of missing.reverse()) mkdirSync(directory, { mode });
 }
 
+/** Makes the names in a directory survive a power cut. */
 export async function syncDirectory(path: string): Promise<void> {
   if (process.platform === "win32") return; // it cannot sync a directory
   const handle = await open(path, "r");
@@ -20,5 +21,16 @@ export async function syncDirectory(path: string): Promise<void> {
     await handle.sync();
   } finally {
     await handle.close();
+  }
+}
+
+/** `syncDirectory`, for callers that cannot await. */
+export function syncDirectorySync(path: string): void {
+  if (process.platform === "win32") return;
+  const descriptor = openSync(path, "r");
+  try {
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
   }
 }

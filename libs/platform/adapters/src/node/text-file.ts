@@ -1,12 +1,11 @@
 // Reads small text files that users provide: certificates, kubeconfigs, configuration.
 import { readFileSync } from "node:fs";
-import { AppError, documentText, messageOf, text } from "@keelson/base";
+import { AppError, lossyDocumentText, messageOf } from "@keelson/base";
 
-/** Reads the whole file, detecting its encoding; throws AppError `file.unreadable`. */
+/** Reads the whole file as UTF-8 or UTF-16; throws AppError `file.unreadable`. */
 export function readTextFile(path: string): string {
   try {
-    const bytes = readFileSync(path);
-    return documentText(bytes) ?? text(bytes);
+    return lossyDocumentText(readFileSync(path));
   } catch (error) {
     throw new AppError("file.unreadable", `cannot read ${path}: ${messageOf(error)}`, { cause: error });
   }

@@ -2,6 +2,7 @@
 // `writeAtomically` in `@keelson/process`.
 import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { syncDirectorySync } from "./directories.ts";
 
 /**
  * Atomically replaces a file that only its owner may read, creating its directory. Does nothing if the contents are
@@ -18,11 +19,10 @@ export function writeWhole(path: string, text: string, { sync = true }: { readon
 
 /** Gives a finished draft its name. The contents and the name survive a power cut. */
 export function renameDurably(draft: string, path: string): void {
-  syncPath(draft);
+  syncFile(draft);
   renameSync(draft, path);
-  if (process.platform === "win32") return; // it cannot sync a directory
   try {
-    syncPath(dirname(path));
+    syncDirectorySync(dirname(path));
   } catch (error) {
     // Some network file systems cannot sync a directory, and a user may write to one without permission to read it.
     const { code } = error as NodeJS.ErrnoException;
@@ -30,7 +30,7 @@ export function renameDurably(draft: string, path: string): void {
   }
 }
 
-function syncPath(path: string): void {
+function syncFile(path: string): void {
   // Windows syncs only a file that is open for writing.
   const descriptor = openSync(path, process.platform === "win32" ? "r+" : "r");
   try {

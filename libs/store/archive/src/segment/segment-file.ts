@@ -1,6 +1,6 @@
 // An open segment file. Opening reads only its ends; the index is read on first use and then kept, and blocks are read
 // as they are needed. Every read checks its checksum and throws AppError `archive.damaged`.
-import { AppError, compareBytes } from "@keelson/base";
+import { AppError, compareBytes, firstPassing } from "@keelson/base";
 import type { Compression, Disk, DiskFile } from "@keelson/ports";
 import type { KeyRange, LogRow, SegmentSummary } from "../contract.ts";
 import { isBefore, isSingleKey } from "../key-range.ts";
@@ -142,11 +142,5 @@ export class SegmentFile {
 
 /** The index of the first item that passes a test which all later ones pass too; the length if none does. */
 export function firstWhere<T>(items: readonly T[], passes: (item: T) => boolean): number {
-  let [low, high] = [0, items.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (passes(items[middle] as T)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
+  return firstPassing(0, items.length, (at) => passes(items[at] as T));
 }

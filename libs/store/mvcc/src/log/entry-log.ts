@@ -9,10 +9,9 @@
 //   3. A file has a live entry. It is removed with its last one.
 //   4. A rewrite keeps every live entry of its sources.
 //   5. After `settle`, every live entry is in a file, and the manifest lists exactly those files.
-import { type AppError, assert, concatBytes, must, prefixEnd } from "@keelson/base";
+import { type AppError, assert, concatBytes, firstPassing, must, prefixEnd } from "@keelson/base";
 import type { OrderedTable, StorageFiles } from "@keelson/ports";
 import { ByteReader, storepb } from "@keelson/wire";
-import { firstPassing } from "../binary-search.ts";
 import { logFileBytes, logFileEntriesMax } from "../limits.ts";
 import { decodeU64, encodeU64 } from "../row-keys.ts";
 import { generalAdvice } from "./damage-advice.ts";

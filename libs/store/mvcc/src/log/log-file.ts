@@ -7,10 +7,9 @@
 //
 //   varints: sequence, first ID, last ID, entries, size, the table's CRC-32C, freed entries, their bytes, 1 if it must be
 //   purged │ if any entry is freed: one bit for each entry
-import { AppError, crc32c, emptyBytes } from "@keelson/base";
+import { AppError, crc32c, emptyBytes, firstPassing } from "@keelson/base";
 import type { StoredFile } from "@keelson/ports";
 import { ByteReader } from "@keelson/wire";
-import { firstPassing } from "../binary-search.ts";
 import { GrowingBytes } from "../growing-bytes.ts";
 
 /** The bytes that each entry has in the table, and where its fields are. */

@@ -3,8 +3,7 @@
 //
 // Each operation of a transaction changes its keys in ascending order, so a record consists of a few sorted runs. The
 // index notes where each run begins, and some events within it for a binary search. It exists only in memory.
-import { must } from "@keelson/base";
-import { firstPassing } from "../binary-search.ts";
+import { firstPassing, must } from "@keelson/base";
 import { keySpan } from "../key-value-bytes.ts";
 import { eventCountAt, EventCursor, recordHeadBytes } from "../segment.ts";
 

@@ -17,6 +17,7 @@ import {
 } from "@keelson/machine";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import type { Command } from "../../command.ts";
+import { table } from "../../render.ts";
 
 const createFlags = {
   ...rootFlag,
@@ -92,15 +93,7 @@ export const tokenListCommand: Command = {
         read("description"),
       ];
     });
-    const table = [["TOKEN", "EXPIRES", "USAGES", "DESCRIPTION"], ...rows];
-    const widths = [0, 1, 2].map((column) => Math.max(...table.map((row) => row[column]?.length ?? 0)));
-    for (const row of table)
-      context.out(
-        `${row
-          .map((cell, i) => cell.padEnd(widths[i] ?? 0))
-          .join("  ")
-          .trimEnd()}\n`,
-      );
+    context.out(`${table([["TOKEN", "EXPIRES", "USAGES", "DESCRIPTION"], ...rows])}\n`);
     return 0;
   },
 };

@@ -1,6 +1,6 @@
 // The answer of `keelson why --from`. It reads files and opens no connection.
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
-import { AppError, documentText, messageOf } from "@keelson/base";
+import { AppError, documentText, lossyDocumentText, messageOf } from "@keelson/base";
 import { isMissingLog, logBytesMax, type LogRequest } from "@keelson/findings";
 import { type Dump, examineDump } from "@keelson/why";
 import type { LogOptions, Question, Report } from "@keelson/why/examine";
@@ -74,7 +74,7 @@ async function mayHaveObjects({ path, size, read }: DumpFile): Promise<boolean> 
   if (/\.(?:json|ya?ml)$|(?:^|\/)logs\.txt$/i.test(path)) return true;
   // A file that cannot be read is tried again, and then reported.
   const start = await read(0, Math.min(size, limits.sniffedBytes)).catch(() => undefined);
-  return start === undefined || objectsStart.test(documentText(start) ?? start.toString());
+  return start === undefined || objectsStart.test(lossyDocumentText(start));
 }
 
 /** A log that cannot be read is reported like one that the dump lacks. */
@@ -100,7 +100,7 @@ async function addFile({ objects, logs }: Contents, { path, size, read }: DumpFi
   if (!isValid) throw new AppError("cli.dump", "a document in it is too long, or is neither JSON nor YAML");
 }
 
-/** The text in UTF-8, without a byte order mark, and with LF at the ends of its lines. It may reuse the buffer. */
+/** The text in UTF-8, with LF and without a byte order mark. A file may have 256 MiB, so UTF-8 is changed in place. */
 function normalized(given: Buffer): Buffer {
   const isUtf16 = given[0] === 0xff || given[0] === 0xfe;
   const hasMark = given.subarray(0, 3).equals(Buffer.from("\uFEFF"));

@@ -1,4 +1,5 @@
 // Proves that documents come back as they were written, and that a damaged zip archive never gives other bytes.
+import { randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -47,8 +48,9 @@ const folder = mkdtempSync(join(tmpdir(), "keelson-zip-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 async function membersOf(bytes: Buffer): Promise<readonly (string | undefined)[]> {
-  writeFileSync(join(folder, "dump.zip"), bytes);
-  await using file = await open(join(folder, "dump.zip"));
+  const path = join(folder, randomUUID());
+  writeFileSync(path, bytes);
+  await using file = await open(path);
   const files = await zipMembers(file);
   return await Promise.all(files.map(({ size, read }) => read(0, size).then(String, () => undefined)));
 }
