@@ -69,3 +69,11 @@ test("a member of a zip archive is read whole or not at all", async () => {
     { ...runs, numRuns: 500 },
   );
 });
+
+test("a ZIP64 archive is read, and a member's name may begin with ..", async () => {
+  const zip64 =
+    "UEsDBC0AAAAAAAAAIQAL+UNW//////////8EABQALi4vYQEAEAAGAAAAAAAAAAYAAAAAAAAAc3RvcmVkUEsBAi0DLQAAAAAAAAAhAAv5" +
+    "Q1b//////////wQAFAAAAAAAAAAAAIABAAAAAC4uL2EBABAABgAAAAAAAAAGAAAAAAAAAFBLBgYsAAAAAAAAAC0ALQAAAAAAAAAAAAEA" +
+    "AAAAAAAAAQAAAAAAAABGAAAAAAAAADwAAAAAAAAAUEsGBwAAAACCAAAAAAAAAAEAAABQSwUGAAAAAAEAAQBGAAAAPAAAAAAA";
+  expect(await membersOf(Buffer.from(zip64, "base64"))).toEqual(["stored"]);
+});
