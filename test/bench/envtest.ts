@@ -7,8 +7,9 @@ import { type FlagSpec, parseFlags } from "@keelson/process";
 import { findProgram } from "@keelson/supervisor";
 import { keelson, temporaryDirectory } from "../e2e/local-cluster.ts";
 import { type EnvironmentOptions, startEnvironment } from "../interop/envtest/environment.ts";
-import { memoryOf, usageOf } from "./footprint/process-usage.ts";
+import { anonymousMb, cpuSeconds, pssMb } from "../harness/process-usage.ts";
 import { median } from "./median.ts";
+import { print } from "./print.ts";
 import { measureReset, type ResetCosts } from "./test-cluster-reset.ts";
 
 const flags = {
@@ -90,8 +91,7 @@ async function measure(subject: Subject): Promise<number[]> {
   const { pids, readyMs, stop } = await startEnvironment(subject.assets, subject);
   try {
     const sum = (of: (pid: number) => number): number => pids.reduce((total, pid) => total + of(pid), 0);
-    const cpuMs = sum((pid) => usageOf(pid).cpuSeconds * 1000);
-    return [readyMs, cpuMs, sum((pid) => memoryOf(pid).anonymousMb), sum((pid) => memoryOf(pid).pssMb)];
+    return [readyMs, sum(cpuSeconds) * 1000, sum(anonymousMb), sum(pssMb)];
   } finally {
     await stop();
   }
@@ -99,8 +99,4 @@ async function measure(subject: Subject): Promise<number[]> {
 
 function printRow(name: string, cells: readonly string[]): void {
   print(`${name.padEnd(20)}${cells.map((cell) => cell.padStart(10)).join("")}`);
-}
-
-function print(line: string): void {
-  process.stdout.write(`${line}\n`);
 }

@@ -9,6 +9,7 @@ import { residentMb } from "../harness/process-usage.ts";
 import { type BenchServer, startServer } from "./apiserver/servers.ts";
 import { writeDataDirectory } from "./history/data-directory.ts";
 import { daySeconds, Month } from "./history/month.ts";
+import { print } from "./print.ts";
 
 const options = {
   days: { type: "string", default: "30" },
@@ -140,10 +141,6 @@ async function ask<Answer>({ client }: BenchServer, target: string): Promise<Ans
   const { status, body } = await client.ask("GET", target);
   if (status !== 200) throw new Error(`${target}: ${String(body)}`);
   return JSON.parse(String(body)) as Answer;
-}
-
-function print(line: string): void {
-  process.stdout.write(`${line}\n`);
 }
 
 function secondsSince(startedMs: number): string {

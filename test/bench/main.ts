@@ -10,7 +10,7 @@ const benches: Readonly<Record<string, { readonly what: string; readonly load: (
     load: async () => (await import("./apiserver.ts")).apiserver,
   },
   cluster: {
-    what: "10,000 pods of one Deployment on 1,000 simulated nodes: rate, CPU per pod by process",
+    what: "a control plane beside upstream's: its start, its idle cost, and 10,000 pods on 1,000 nodes, by process",
     load: async () => (await import("./cluster.ts")).cluster,
   },
   envtest: {
@@ -20,10 +20,6 @@ const benches: Readonly<Record<string, { readonly what: string; readonly load: (
   feed: {
     what: "the change feed and its relay: delay to a consumer, catching up, memory",
     load: async () => (await import("./feed.ts")).feed,
-  },
-  footprint: {
-    what: "time from `up` to Ready nodes; memory and idle CPU of every process",
-    load: async () => (await import("./footprint.ts")).footprint,
   },
   history: {
     what: "a month of 100 nodes: its archive, its index, and log, blame and why at its far end",

@@ -10,8 +10,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { compileCache, ensureBundles, mainOf, ownModulesFlag } from "@keelson/supervisor";
 import { eventually, keelson, temporaryDirectory } from "../e2e/local-cluster.ts";
-import { cpuSeconds } from "../harness/process-usage.ts";
-import { memoryOf } from "./footprint/process-usage.ts";
+import { anonymousMb, cpuSeconds, pssMb } from "../harness/process-usage.ts";
 import { podOf } from "./recording/pod.ts";
 
 const changesPerSecond = 200;
@@ -39,9 +38,9 @@ export async function recording(args: readonly string[]): Promise<void> {
   let [anonymous, pss] = [0, 0];
   const sum = (figures: readonly number[]): number => figures.reduce((a, b) => a + b, 0);
   const sample = (): void => {
-    const now = pids().map(memoryOf);
-    anonymous = Math.max(anonymous, sum(now.map(({ anonymousMb }) => anonymousMb)));
-    pss = Math.max(pss, sum(now.map(({ pssMb }) => pssMb)));
+    const now = pids();
+    anonymous = Math.max(anonymous, sum(now.map(anonymousMb)));
+    pss = Math.max(pss, sum(now.map(pssMb)));
   };
   const sampling = setInterval(sample, 250);
   const report = (what: string): void => {

@@ -11,6 +11,7 @@ import { createOfflineMachine, type OfflineMachine } from "../e2e/offline-machin
 import { endProcess } from "../harness/end-process.ts";
 import { clusterPids } from "./cluster/pids.ts";
 import { UsageLog } from "./cluster/usage-log.ts";
+import { print } from "./print.ts";
 import { startPrometheus } from "./scale/prometheus.ts";
 import { summarize } from "./scale/summary.ts";
 
@@ -114,8 +115,4 @@ function startGenerator(values: Values, { machine, cluster, reports }: Setting):
   const child = spawn(program, words, { env, stdio: ["ignore", log, log], timeout: generatorLimitMs });
   closeSync(log);
   return child;
-}
-
-function print(text: string): void {
-  process.stdout.write(`${text}\n`);
 }

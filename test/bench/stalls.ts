@@ -6,6 +6,7 @@ import { cpus, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { messageOf } from "@keelson/base";
+import { print } from "./print.ts";
 import { type DataPlan, loadData, planData } from "./stalls/data.ts";
 import { type Figures, Observer } from "./stalls/observer.ts";
 import { operations } from "./stalls/operations.ts";
@@ -59,7 +60,7 @@ type Run = {
   readonly profileTo: string | undefined;
   /** Waits for the side that runs at the same time, if there is one. */
   readonly keepStep: () => Promise<void>;
-  readonly print: (line: string) => void;
+  readonly report: (line: string) => void;
 };
 
 /** The figures of the operations that succeeded, by their descriptions. */
@@ -92,8 +93,8 @@ export async function stalls(args: readonly string[]): Promise<void> {
   const needed = data.bytes * (1 + (values.checkout === undefined ? 1 : 2) * members * diskPerMember);
   if (bavail * bsize < needed)
     throw new Error(`${values["data-dir"]} has less than ${Math.ceil(needed / 1e9)} GB free`);
-  say(`${new Date().toISOString().slice(0, 10)}, ${cpus().length} × ${cpus()[0]?.model ?? "?"}`);
-  say(`${(data.bytes / 1e9).toFixed(1)} GB, deletes of ${keys} keys, ${members} member(s)`);
+  print(`${new Date().toISOString().slice(0, 10)}, ${cpus().length} × ${cpus()[0]?.model ?? "?"}`);
+  print(`${(data.bytes / 1e9).toFixed(1)} GB, deletes of ${keys} keys, ${members} member(s)`);
   const run: Run = {
     data,
     chosen,
@@ -105,7 +106,7 @@ export async function stalls(args: readonly string[]): Promise<void> {
     hasBackup: !values["no-backup"],
     profileTo: values.profile,
     keepStep: () => Promise.resolve(),
-    print: say,
+    report: print,
   };
   if (values.checkout !== undefined) return measureTogether(await sidesWithCheckout(values.checkout), run);
   const results = new Map<Side["name"], Results>();
@@ -120,14 +121,14 @@ async function measureTogether(sides: readonly Side[], run: Run): Promise<void> 
   const outcomes = await Promise.allSettled(
     sides.map(async (side, position) => {
       const lines: string[] = [];
-      const print = (line: string): void => void lines.push(line);
+      const report = (line: string): void => void lines.push(line);
       const profileTo = run.profileTo === undefined ? undefined : join(run.profileTo, side.name);
       const portBase = run.portBase + 10 * position;
       try {
-        results.set(side.name, await measure(side, { ...run, portBase, profileTo, keepStep, print }));
+        results.set(side.name, await measure(side, { ...run, portBase, profileTo, keepStep, report }));
       } finally {
         barrier.leave();
-        say(lines.join("\n"));
+        print(lines.join("\n"));
       }
     }),
   );
@@ -138,12 +139,12 @@ async function measureTogether(sides: readonly Side[], run: Run): Promise<void> 
 function compare(peer: Side["name"], results: ReadonlyMap<Side["name"], Results>): void {
   const [ours, peers] = [results.get("keelson"), results.get(peer)];
   if (ours === undefined || peers === undefined) return;
-  say(`\n| store ÷ ${peer} | store, s | ${peer}, s | time | CPU time | memory |\n|---|${"---:|".repeat(5)}`);
+  print(`\n| store ÷ ${peer} | store, s | ${peer}, s | time | CPU time | memory |\n|---|${"---:|".repeat(5)}`);
   for (const [what, theirs] of peers) {
     const own = ours.get(what);
     if (own === undefined) continue;
     const ratios = (["seconds", "cpuSeconds", "memoryMb"] as const).map((figure) => own[figure] / theirs[figure]);
-    say(`| ${what} | ${[own.seconds, theirs.seconds, ...ratios].map((cell) => cell.toFixed(2)).join(" | ")} |`);
+    print(`| ${what} | ${[own.seconds, theirs.seconds, ...ratios].map((cell) => cell.toFixed(2)).join(" | ")} |`);
   }
 }
 
@@ -157,17 +158,17 @@ async function measure(side: Side, run: Run): Promise<Results> {
 }
 
 async function measureOperations({ name, kind, checkout }: Side, run: Run): Promise<Results> {
-  const { print } = run;
+  const { report } = run;
   const results: Results = new Map();
   const servers = await startObserved({ ...run, kind, checkout });
   try {
     const loaded = await loadData(servers.cluster, run.data);
     const observer = await Observer.start(servers);
     await observer.rest(run.keepStep);
-    print(
+    report(
       `\n| ${name} | s | CPU, s | put | get | past get | renewal | CPU of a turn | failed | elections | MB | misses |`,
     );
-    print(`|---|${"---:|".repeat(10)}---|`);
+    report(`|---|${"---:|".repeat(10)}---|`);
     for (const operation of run.chosen) {
       if (operation.isOursOnly === true && kind === "etcd") continue;
       if (operation.needsPeers === true && run.members === 1) continue;
@@ -180,10 +181,10 @@ async function measureOperations({ name, kind, checkout }: Side, run: Run): Prom
       );
       if (problems.length === 0) results.set(operation.what, figures);
       const misses = [...missesOf(figures, operation.isOneRevision === true), ...problems];
-      print(`| ${operation.what} | ${cellsOf(figures).join(" | ")} | ${misses.join(", ")} |`);
+      report(`| ${operation.what} | ${cellsOf(figures).join(" | ")} | ${misses.join(", ")} |`);
     }
     await observer.stop();
-    print(
+    report(
       "\nWaits and the CPU time of one turn of the event loop are the longest ones, in ms. MB is the peak anonymous memory.",
     );
     return results;
@@ -206,8 +207,4 @@ function missesOf({ waitMs, failed, elections, memoryMb }: Figures, isOneRevisio
     ...(elections > 0 ? ["election"] : []),
     ...(memoryMb > memoryMbMax ? ["memory"] : []),
   ];
-}
-
-function say(line: string): void {
-  process.stdout.write(`${line}\n`);
 }

@@ -19,6 +19,7 @@ import { endProcess } from "../harness/end-process.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { type ImportLab, keyValuesAt, startImportLab } from "../harness/store-import.ts";
 import { bundledEnvironment } from "../runners/suite/bundled-programs.ts";
+import { print } from "./print.ts";
 
 const { KV, Lease } = etcdserverpb;
 
@@ -208,8 +209,4 @@ async function timed<T>(what: string, work: Promise<T>): Promise<T> {
   const result = await work;
   print(`${what}: ${((performance.now() - beganMs) / 1000).toFixed(1)} s`);
   return result;
-}
-
-function print(line: string): void {
-  process.stdout.write(`${line}\n`);
 }

@@ -8,10 +8,19 @@ export function cpuSeconds(pid: number): number {
 }
 
 export function residentMb(pid: number): number {
-  return Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0) / 1024;
+  return megabytesIn(`/proc/${pid}/status`, "VmRSS");
 }
 
 /** Resident memory without mapped files, such as the database and the program. */
 export function anonymousMb(pid: number): number {
-  return Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0) / 1024;
+  return megabytesIn(`/proc/${pid}/status`, "RssAnon");
+}
+
+/** The proportional set size, which counts a shared page once in a sum over processes. */
+export function pssMb(pid: number): number {
+  return megabytesIn(`/proc/${pid}/smaps_rollup`, "Pss");
+}
+
+function megabytesIn(file: string, field: string): number {
+  return Number(new RegExp(`^${field}:\\s+(\\d+)`, "m").exec(readFileSync(file, "utf8"))?.[1] ?? 0) / 1024;
 }

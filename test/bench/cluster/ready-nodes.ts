@@ -15,3 +15,9 @@ export async function readySince(client: ApiClient): Promise<ReadonlyMap<string,
   }
   return since;
 }
+
+/** How many nodes have been Ready without a break since `before` was read by `readySince`. */
+export async function countStillReady(client: ApiClient, before: ReadonlyMap<string, string>): Promise<number> {
+  const now = await readySince(client);
+  return [...before].filter(([name, time]) => now.get(name) === time).length;
+}

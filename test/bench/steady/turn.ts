@@ -1,13 +1,13 @@
 // One turn of the fixed load on one control plane, and its figures.
 import { setTimeout as sleep } from "node:timers/promises";
-import { readySince } from "../cluster/ready-nodes.ts";
+import { startProfiles } from "../cluster/profiles.ts";
+import { countStillReady, readySince } from "../cluster/ready-nodes.ts";
 import { type Latency, quantile, readRequests, type Requests, since } from "../cluster/requests.ts";
 import { UsageLog } from "../cluster/usage-log.ts";
 import type { Figures, Scenario } from "../upstream/compare.ts";
 import type { ControlPlane } from "../upstream/control-planes.ts";
 import { startFleet } from "../upstream/fleet.ts";
 import { Generator, onSchedule, sleepUntil, type Span, type Timing } from "./generator.ts";
-import { startProfiles } from "./profiles.ts";
 import { growthOf, judged, percentile } from "./verdict.ts";
 
 export type Load = {
@@ -57,8 +57,7 @@ export function steadyLoad(load: Load): Scenario {
     const unstarted = generator.backlog;
     stopProfiles();
 
-    const nodesAfter = await readySince(client);
-    const stayedReady = [...nodesBefore].filter(([name, time]) => nodesAfter.get(name) === time).length;
+    const stayedReady = await countStillReady(client, nodesBefore);
     const renewalsDue = (load.nodes * load.seconds) / (leaseSeconds / 4);
     return {
       ...latencies,

@@ -1,9 +1,10 @@
 // Runs one scenario on upstream's control plane and on Keelson's, in turns, and prints the medians, ranges and ratios.
+import type { FlagSpec } from "@keelson/process";
 import { ensureBundles } from "@keelson/supervisor";
 import { onPath } from "../../e2e/local-cluster.ts";
 import type { ServerKind } from "../apiserver/servers.ts";
-import { memoryOf, usageOf } from "../footprint/process-usage.ts";
 import { median } from "../median.ts";
+import { print } from "../print.ts";
 import { type ControlPlane, type PlaneOptions, startControlPlane, upstreamPrograms } from "./control-planes.ts";
 
 /** By the figure's name, which includes its unit. */
@@ -14,29 +15,51 @@ export type Results = Readonly<Record<ServerKind, readonly Figures[]>>;
 
 export type Scenario = (plane: ControlPlane, startSeconds: number) => Promise<Figures>;
 
-export const bothSides: readonly ServerKind[] = ["keelson", "kubernetes"];
+export type Turns = {
+  readonly sides: readonly ServerKind[];
+  /** For each side. */
+  readonly turns: number;
+  readonly plane: PlaneOptions;
+  /** A line about a finished turn, for standard error. */
+  readonly progressOf?: (kind: ServerKind, figures: Figures) => string;
+};
 
-export async function compareWithUpstream(rounds: number, scenario: Scenario): Promise<void> {
-  const withProcesses: Scenario = async (plane, startSeconds) => ({
-    ...(await scenario(plane, startSeconds)),
-    ...Object.fromEntries([...plane.pids()].map(([name, pid]) => [`anonymous MB, ${name}`, memoryOf(pid).anonymousMb])),
-  });
-  await prepare(bothSides);
-  const results: Record<ServerKind, Figures[]> = { kubernetes: [], keelson: [] };
-  for (let round = 0; round < rounds; round++)
-    for (const kind of bothSides) results[kind].push(await runOn(kind, withProcesses));
-  printComparison(results);
-}
+/** The flags of every benchmark that compares control planes. */
+export const comparisonFlags = {
+  side: { kind: "string", default: "both", oneOf: ["both", "keelson", "kubernetes"], help: "the control plane to run" },
+  turns: { kind: "int", default: 1, min: 1, max: 99, help: "turns for each side; the figures are their medians" },
+  "cpu-prof": {
+    kind: "string",
+    default: undefined,
+    help: "directory for CPU profiles of Keelson's components under the measured load",
+  },
+  "port-base": { kind: "int", default: 27_400, min: 1_024, max: 65_336, help: "the first of 200 ports" },
+} as const satisfies FlagSpec;
 
-/** Throws if a side lacks a program, before any time is spent on the other. */
-export async function prepare(sides: readonly ServerKind[]): Promise<void> {
+/** The sides that `--side` selects. Throws if one lacks a program, before any time is spent on the other. */
+export async function prepareSides(side: string): Promise<readonly ServerKind[]> {
+  const sides = (["keelson", "kubernetes"] as const).filter((kind) => side === "both" || side === kind);
   const missing = sides.includes("kubernetes") ? upstreamPrograms.filter((program) => !onPath(program)) : [];
   if (missing.length > 0) throw new Error(`not on PATH: ${missing.join(", ")}`);
   await ensureBundles();
+  return sides;
+}
+
+/** The sides alternate in going first. */
+export async function runTurns(scenario: Scenario, { sides, turns, plane, progressOf }: Turns): Promise<Results> {
+  const results: Record<ServerKind, Figures[]> = { kubernetes: [], keelson: [] };
+  for (let turn = 1; turn <= turns; turn++) {
+    for (const kind of turn % 2 === 1 ? sides : sides.toReversed()) {
+      const figures = await runOn(kind, scenario, plane);
+      results[kind].push(figures);
+      if (progressOf !== undefined) process.stderr.write(`turn ${turn}: ${progressOf(kind, figures)}\n`);
+    }
+  }
+  return results;
 }
 
 /** Gives the scenario a new control plane, and removes it afterwards. */
-export async function runOn(kind: ServerKind, scenario: Scenario, options: PlaneOptions = {}): Promise<Figures> {
+async function runOn(kind: ServerKind, scenario: Scenario, options: PlaneOptions): Promise<Figures> {
   const beganMs = performance.now();
   const plane = await startControlPlane(kind, options);
   try {
@@ -58,20 +81,6 @@ export function printComparison({ kubernetes, keelson }: Results): void {
   }
 }
 
-/** Of all processes since their start. */
-export function cpuSecondsOf(plane: ControlPlane): number {
-  return [...plane.pids().values()].reduce((sum, pid) => sum + usageOf(pid).cpuSeconds, 0);
-}
-
-/** The memory of all processes, as figures whose names begin with `when`. */
-export function memoryFigures(plane: ControlPlane, when: string): Figures {
-  const all = [...plane.pids().values()].map(memoryOf);
-  return {
-    [`${when}, anonymous MB`]: all.reduce((sum, { anonymousMb }) => sum + anonymousMb, 0),
-    [`${when}, PSS MB`]: all.reduce((sum, { pssMb }) => sum + pssMb, 0),
-  };
-}
-
 function rangeOf(values: readonly number[]): string {
   return values.length === 0 ? "" : `${shown(Math.min(...values))}–${shown(Math.max(...values))}`;
 }
@@ -82,5 +91,5 @@ function shown(figure: number | undefined): string {
 }
 
 function printRow(name: string, cells: readonly string[]): void {
-  process.stdout.write(`${name.padEnd(48)}${cells.map((cell) => cell.padStart(14)).join("")}\n`);
+  print(`${name.padEnd(48)}${cells.map((cell) => cell.padStart(14)).join("")}`);
 }

@@ -29,11 +29,12 @@ export const upstreamPrograms = ["etcd", "kube-apiserver", "kube-controller-mana
 const usualPortBase = 27_400;
 const readyMs = 180_000;
 
-/** Flags are for upstream's programs, beside or in place of the usual ones. */
+/** Flags are beside or in place of the usual ones: `upFlags` for `keelson up`, and the others for upstream's programs. */
 export type PlaneOptions = {
   /** With this, the store has so many members and mutual TLS on both sides. */
   readonly storeMembers?: number;
   readonly portBase?: number;
+  readonly upFlags?: readonly string[];
   readonly apiserver?: Readonly<Record<string, string | number>>;
   readonly controllerManager?: Readonly<Record<string, string | number>>;
 };
@@ -54,9 +55,10 @@ export async function startControlPlane(kind: ServerKind, options: PlaneOptions 
   return plane;
 }
 
-async function startKeelson({ portBase = usualPortBase, storeMembers = 1 }: PlaneOptions): Promise<ControlPlane> {
+async function startKeelson(options: PlaneOptions): Promise<ControlPlane> {
+  const { portBase = usualPortBase, storeMembers = 1, upFlags = [] } = options;
   const flags = { "port-base": portBase, runtime: "hollow", nodes: 0, "store-members": storeMembers };
-  const cluster = await startLocalCluster(["--small", ...render(flags)]);
+  const cluster = await startLocalCluster(["--small", ...render(flags), ...upFlags]);
   const { dataDir, report } = cluster;
   const client = connect(report.apiservers[0] ?? "", adminKeys(dataDir));
   const { ca = "", cert = "", key = "", endpoints } = report.store;
