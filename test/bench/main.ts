@@ -62,7 +62,7 @@ const benches: Readonly<Record<string, { readonly what: string; readonly load: (
     load: async () => (await import("./steady.ts")).steady,
   },
   store: {
-    what: "the store against etcd: throughput, watchers, failover, as ratios",
+    what: "the store against etcd: failover, a member's restart, and up to 1,000 watchers",
     load: async () => (await import("./store.ts")).store,
   },
   "store-go": {
@@ -72,10 +72,6 @@ const benches: Readonly<Record<string, { readonly what: string; readonly load: (
   "store-import": {
     what: "kube-apiserver with 1 GB moves from etcd to three members under load",
     load: async () => (await import("./store-import.ts")).storeImport,
-  },
-  "store-size": {
-    what: "a million keys: memory, restart, pauses, reading everything",
-    load: async () => (await import("./store-size.ts")).storeSize,
   },
   why: {
     what: "keelson why against kube-apiserver: a namespace of 100 pods, and a cluster of 10,000",

@@ -3,9 +3,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { must, utf8 } from "@keelson/base";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import type { BenchCluster } from "../store/cluster.ts";
+import type { KeySet } from "../store/fill.ts";
 import { callOnce, callUnary, framed, openSession } from "../store/grpc-call.ts";
 import { drain, withPrefix } from "./calls.ts";
-import { dataPrefix, type KeySet, type LoadedData } from "./data.ts";
+import { dataPrefix, type LoadedData } from "./data.ts";
 import type { Observer } from "./observer.ts";
 import { watchToMarker } from "./watcher.ts";
 
@@ -46,6 +47,13 @@ export const operations: readonly Operation[] = [
       sortOrder: SortOrder.ASCEND,
     }),
   ),
+  onLeader("range", "a tenth of the data in one response", (port, { loaded }) =>
+    drain(port, KV.Range, withPrefix(loaded.sets.manyBytes.prefix)),
+  ),
+  {
+    ...onLeader("range-stream", "all data as a stream", (port) => drain(port, KV.RangeStream, withPrefix(dataPrefix))),
+    isOursOnly: true,
+  },
   onLeader("hash", "a hash of everything", (port) => drain(port, Maintenance.HashKV, {})),
   removal("delete-keys", "a delete of many keys, with a watcher", ({ sets }) => sets.manyKeys),
   removal("revoke-keys", "a revoked lease of many keys, with a watcher", ({ sets }) => sets.manyLeased),

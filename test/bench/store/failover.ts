@@ -1,17 +1,14 @@
 // The longest time without an acknowledged write when the leader stops, as seen by eight writers that fail over to the
 // next member.
-import type { ClientHttp2Session } from "node:http2";
 import { setTimeout as sleep } from "node:timers/promises";
 import { must } from "@keelson/base";
-import { etcdserverpb } from "@keelson/wire";
-import type { BenchCluster } from "./cluster.ts";
-import { callUnary, framed, openSession } from "./grpc-call.ts";
 import { median } from "../median.ts";
+import type { BenchCluster } from "./cluster.ts";
+import { startWriters } from "./writers.ts";
 
-const writers = 8;
+const writers = { count: 8, valueBytes: 256 };
 const steadyMs = 1_000;
 const watchMs = 4_000;
-const callMs = 1_000;
 
 /** From the start of a killed member until it answers reads that need a leader: median over the rounds, ms. */
 export async function measureReturn(
@@ -47,13 +44,13 @@ export async function measureGap(
 
 async function oneRound(cluster: BenchCluster, signal: "SIGKILL" | "SIGTERM"): Promise<number> {
   const ports = cluster.members.map((member) => member.clientPort);
-  const run = { stopped: false, last: performance.now(), longest: 0, armed: false };
-  const acknowledged = (): void => {
+  const run = { last: performance.now(), longest: 0, armed: false };
+  const onAcknowledged = (): void => {
     const now = performance.now();
     if (run.armed) run.longest = Math.max(run.longest, now - run.last);
     run.last = now;
   };
-  const all = Array.from({ length: writers }, (_, i) => write(ports, i, run, acknowledged));
+  const stopWriters = startWriters({ ...writers, ports, onAcknowledged });
   await sleep(steadyMs);
   const leader = await cluster.leader();
   run.armed = true;
@@ -65,34 +62,9 @@ async function oneRound(cluster: BenchCluster, signal: "SIGKILL" | "SIGTERM"): P
   ) {
     await sleep(20);
   }
-  run.stopped = true;
-  await Promise.all(all);
+  await stopWriters();
   await ended;
   await cluster.restart(leader.name);
   await sleep(300);
   return run.longest;
-}
-
-async function write(
-  ports: readonly number[],
-  index: number,
-  run: { readonly stopped: boolean },
-  acknowledged: () => void,
-): Promise<void> {
-  const body = framed(etcdserverpb.PutRequest.encode({ key: Buffer.from(`w${index}`), value: Buffer.alloc(256, "v") }));
-  let at = index;
-  let session: ClientHttp2Session | undefined;
-  while (!run.stopped) {
-    try {
-      session ??= openSession(ports[at % ports.length] as number);
-      await callUnary(session, etcdserverpb.KV.Put.path, body, callMs);
-      acknowledged();
-    } catch {
-      session?.destroy(); // whatever failed, the next member is tried
-      session = undefined;
-      at++;
-      await sleep(2);
-    }
-  }
-  session?.destroy();
 }

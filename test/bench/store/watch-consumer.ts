@@ -1,17 +1,24 @@
 // A process of its own: opens N watch streams on one prefix and counts delivered events. It shares the machine with the servers, so
 // it decodes and copies nothing. Arguments: port, watchers, prefix. Prints "ready" when every watcher was created, then, for each
 // line on stdin, the events counted so far.
+import { HeaderList } from "@keelson/http2";
 import { etcdserverpb } from "@keelson/wire";
 import { connectBare } from "./bare-connection.ts";
 import { framed } from "./grpc-call.ts";
-import { headOf } from "./load/requests.ts";
 import { WatchCounter } from "./watch-counter.ts";
 
 const [port = "", watchersText = "1", prefix = "k"] = process.argv.slice(2);
 const watchers = Number(watchersText);
 const streamsPerConnection = 100;
 const counts = { events: 0, created: 0 };
-const head = headOf(etcdserverpb.Watch.Watch.path);
+const head = new HeaderList([
+  [":method", "POST"],
+  [":scheme", "http"],
+  [":path", etcdserverpb.Watch.Watch.path],
+  [":authority", "127.0.0.1"],
+  ["content-type", "application/grpc"],
+  ["te", "trailers"],
+]);
 const request = framed(
   etcdserverpb.WatchRequest.encode({
     createRequest: { key: Buffer.from(prefix), rangeEnd: Buffer.from(`${prefix}~`) },

@@ -2,9 +2,10 @@
 // load goes to the leader, the watchers are on another member.
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
 import { cpuSeconds } from "../../harness/process-usage.ts";
 import type { BenchCluster } from "./cluster.ts";
-import type { Load } from "./load/load.ts";
+import { startWriters, writtenPrefix } from "./writers.ts";
 
 export type WatchFigures = {
   readonly eventsPerSecond: number;
@@ -12,9 +13,11 @@ export type WatchFigures = {
   readonly putsPerSecond: number;
 };
 
+const writers = 256;
+const warmUpMs = 1_500;
+
 export async function runWatchers(
   cluster: BenchCluster,
-  load: Load,
   options: { readonly watchers: number; readonly seconds: number; readonly valueBytes: number },
 ): Promise<WatchFigures> {
   const leader = await cluster.leader();
@@ -22,7 +25,7 @@ export async function runWatchers(
   const consumer = new URL("./watch-consumer.ts", import.meta.url).pathname;
   const child = spawn(
     process.execPath,
-    [consumer, String(serving.clientPort), String(options.watchers), "/registry/pods/"],
+    [consumer, String(serving.clientPort), String(options.watchers), writtenPrefix],
     {
       stdio: ["pipe", "pipe", "inherit"],
     },
@@ -32,19 +35,34 @@ export async function runWatchers(
     child.stdin.write("?\n");
     return Number((await lines.next()).value);
   };
+  await lines.next();
+  let puts = 0;
+  const stopWriters = startWriters({
+    ports: [leader.clientPort],
+    count: writers,
+    valueBytes: options.valueBytes,
+    onAcknowledged: () => puts++,
+  });
+  const sample = async (): Promise<Readonly<Record<"events" | "puts" | "cpuSeconds" | "ms", number>>> => ({
+    events: await count(),
+    puts,
+    cpuSeconds: cpuSeconds(serving.pid),
+    ms: performance.now(),
+  });
   try {
-    await lines.next();
-    const { seconds, valueBytes } = options;
-    const putting = load.run({ load: "put", inFlight: 256, valueBytes: [valueBytes], seconds: seconds + 2 });
-    await new Promise((resolve) => setTimeout(resolve, 1_500));
-    const [events, cpu, since] = [await count(), cpuSeconds(serving.pid), performance.now()];
-    await new Promise((resolve) => setTimeout(resolve, seconds * 1_000));
-    const delivered = (await count()) - events;
-    const cpuPerMillion = ((cpuSeconds(serving.pid) - cpu) / delivered) * 1e6;
-    const eventsPerSecond = (delivered / (performance.now() - since)) * 1_000;
-    const puts = await putting;
-    return { eventsPerSecond, cpuPerMillion, putsPerSecond: puts.requests / puts.seconds };
+    await sleep(warmUpMs);
+    const before = await sample();
+    await sleep(options.seconds * 1_000);
+    const after = await sample();
+    const delivered = after.events - before.events;
+    const seconds = (after.ms - before.ms) / 1_000;
+    return {
+      eventsPerSecond: delivered / seconds,
+      cpuPerMillion: ((after.cpuSeconds - before.cpuSeconds) / delivered) * 1e6,
+      putsPerSecond: (after.puts - before.puts) / seconds,
+    };
   } finally {
+    await stopWriters();
     child.kill("SIGKILL");
   }
 }

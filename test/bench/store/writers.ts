@@ -1,54 +1,53 @@
-// Eight writers that put small values one after the other, and the longest time in which none of them was answered.
+// Writers that each put a key of their own again as soon as it is acknowledged. After a failure, a writer turns to the
+// next member.
+import { randomBytes } from "node:crypto";
 import type { ClientHttp2Session } from "node:http2";
+import { setTimeout as sleep } from "node:timers/promises";
+import { must, utf8 } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import { callUnary, framed, openSession } from "./grpc-call.ts";
 
-const writers = 8;
-const callMs = 10_000;
+export type WritersOptions = {
+  /** The members' client ports. The writers are spread over them, and each has a connection of its own. */
+  readonly ports: readonly number[];
+  readonly count: number;
+  readonly valueBytes: number;
+  readonly onAcknowledged: () => void;
+};
 
-export interface Writers {
-  /** Restarts the measurement. */
-  arm(): void;
-  /** The longest time without an answer since `arm`, ms; counts the time that runs now. */
-  longestGap(): number;
-  readonly written: number;
-  stop(): Promise<void>;
-}
+/** Every key that the writers put has this prefix. */
+export const writtenPrefix = "/bench/written/";
 
-export function startWriters(port: number): Writers {
-  const run = { stopped: false, last: performance.now(), longest: 0, written: 0 };
-  const answered = (): void => {
-    const now = performance.now();
-    run.longest = Math.max(run.longest, now - run.last);
-    run.last = now;
-    run.written++;
-  };
-  const all = Array.from({ length: writers }, (_, i) => write(openSession(port), i, { run, answered }));
-  return {
-    arm: () => {
-      run.last = performance.now();
-      run.longest = 0;
-    },
-    longestGap: () => Math.max(run.longest, performance.now() - run.last),
-    get written() {
-      return run.written;
-    },
-    stop: async () => {
-      run.stopped = true;
-      await Promise.all(all);
-    },
+const { Put } = etcdserverpb.KV;
+const callMs = 1_000;
+const retryMs = 2;
+
+/** Returns the function that stops them. */
+export function startWriters(options: WritersOptions): () => Promise<void> {
+  const stopping = new AbortController();
+  const writers = Array.from({ length: options.count }, (_, index) => write(index, options, stopping.signal));
+  return async () => {
+    stopping.abort();
+    await Promise.all(writers);
   };
 }
 
-async function write(
-  session: ClientHttp2Session,
-  index: number,
-  { run, answered }: { readonly run: { readonly stopped: boolean }; readonly answered: () => void },
-): Promise<void> {
-  const body = framed(etcdserverpb.PutRequest.encode({ key: Buffer.from(`w${index}`), value: Buffer.alloc(256, "v") }));
-  while (!run.stopped) {
-    await callUnary(session, etcdserverpb.KV.Put.path, body, callMs);
-    answered();
+async function write(index: number, options: WritersOptions, stopped: AbortSignal): Promise<void> {
+  const { ports, valueBytes, onAcknowledged } = options;
+  const body = framed(Put.encodeRequest({ key: utf8(`${writtenPrefix}${index}`), value: randomBytes(valueBytes) }));
+  let turn = index;
+  let session: ClientHttp2Session | undefined;
+  while (!stopped.aborted) {
+    try {
+      session ??= openSession(must(ports[turn % ports.length], "the writers have a member"));
+      await callUnary(session, Put.path, body, callMs);
+      onAcknowledged();
+    } catch {
+      session?.destroy(); // whatever failed, the next member is tried
+      session = undefined;
+      turn++;
+      await sleep(retryMs);
+    }
   }
-  session.destroy();
+  session?.destroy();
 }
