@@ -6,8 +6,9 @@
 //
 // It also needs one that the caller had when it was last current, as past-rule.ts decides. A version that lacks only the
 // second is *withheld*: the caller would expect it in an answer, so a query must not pass over it in silence.
+import { builtinRef, isResource, type ObjectRef, resourceName } from "@keelson/findings/object-ref";
 import type { Budget } from "./budget.ts";
-import { builtinRef, isResource, keyOfRef, type ObjectRef, resourceName } from "./object-ref.ts";
+import { keyOfRef } from "./object-keys.ts";
 import { type PastPermission, PastRule } from "./past-rule.ts";
 import type { IndexView, Row } from "./revision-index.ts";
 import type { RevisionSet } from "./revision-set.ts";

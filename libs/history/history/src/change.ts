@@ -1,6 +1,7 @@
 // A change as the history API returns it.
 import { type JsonObject, textAt } from "@keelson/api";
 import type { AuthorSource } from "@keelson/etcd-client";
+import { displayName, type ObjectRef } from "@keelson/findings/object-ref";
 import { toolOf } from "./cause.ts";
 import { describeChange } from "./describe-change.ts";
 import { fieldChanges } from "./diff/field-changes.ts";
@@ -8,7 +9,6 @@ import { describeOrigin } from "./gitops/describe.ts";
 import { gitOpsOriginOf } from "./gitops/origin.ts";
 import type { GitOpsOrigin } from "./gitops/tool.ts";
 import { whyLost } from "./lost-version.ts";
-import { displayName, type ObjectRef } from "./object-ref.ts";
 import { type Versions, withoutBookkeeping } from "./presentation.ts";
 import type { LoadedChange, Reader } from "./reader.ts";
 import type { ChangeType } from "./revision-index.ts";

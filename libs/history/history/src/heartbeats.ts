@@ -1,6 +1,6 @@
 // The archive keeps few renewals of a Lease. At a thinned revision, one that it kept stands for the true one:
 // the Lease is right in every field but the time of its renewal.
-import { isResource, type ResourceRef } from "./object-ref.ts";
+import { isResource, type ResourceRef } from "@keelson/findings/object-ref";
 import type { IndexView } from "./revision-index.ts";
 
 export const renewTimePath = ["spec", "renewTime"] as const;

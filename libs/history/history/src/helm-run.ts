@@ -2,9 +2,9 @@
 // record as pending, and the objects of a release name it in an annotation. So this also works for programs that embed
 // Helm, for runs that share a connection, and for the history of earlier releases.
 import { fieldAt, type JsonObject, textAt } from "@keelson/api";
+import { isResource, type ObjectRef } from "@keelson/findings/object-ref";
 import { toolOf } from "./cause.ts";
 import { commandGapMs, undoObjectsMax } from "./limits.ts";
-import { isResource, type ObjectRef } from "./object-ref.ts";
 import type { LoadedChange, Reader } from "./reader.ts";
 import type { Row } from "./revision-index.ts";
 

@@ -2,7 +2,7 @@
 // nothing may take it for the object: not an undo, a blame or a fork.
 import { fieldAt, type JsonObject, objectAt } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { displayName, type ObjectRef } from "./object-ref.ts";
+import { displayName, type ObjectRef } from "@keelson/findings/object-ref";
 
 /** `unreadable`: it cannot be decrypted, because its key has been removed, or cannot be decoded. */
 export type Lost = "erased" | "expired" | "unreadable";

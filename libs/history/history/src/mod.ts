@@ -32,18 +32,9 @@ export {
 } from "./limits.ts";
 export type { Lost } from "./lost-version.ts";
 export { bareTypeOf, isErased, lostText, placeholderOf, requireNotErased, whyLost } from "./lost-version.ts";
-export type { ObjectRef, ResourceRef } from "./object-ref.ts";
-export {
-  builtinRef,
-  displayName,
-  isCustom,
-  isResource,
-  keyOfRef,
-  parseObject,
-  refOfKey,
-  refOfKind,
-  resourceName,
-} from "./object-ref.ts";
+export type { ObjectRef, ResourceRef } from "@keelson/findings/object-ref";
+export { builtinRef, displayName, isCustom, isResource, resourceName } from "@keelson/findings/object-ref";
+export { keyOfRef, parseObject, refOfKey, refOfKind } from "./object-keys.ts";
 export { isOwnedBy, ownerOf, uidOf } from "./owners.ts";
 export type { Versions } from "./presentation.ts";
 export { hideSecretValues, hideSensitive, isSecret, mapSecretValues, withoutBookkeeping } from "./presentation.ts";

@@ -1,6 +1,7 @@
 // Follows owner references upwards.
 import { controllerReference, type JsonObject, type KindTable, listAt, parseApiVersion, textAt } from "@keelson/api";
-import { type ObjectRef, refOfKind } from "./object-ref.ts";
+import type { ObjectRef } from "@keelson/findings/object-ref";
+import { refOfKind } from "./object-keys.ts";
 
 /** The object's controller, or else its first owner; undefined if it has none, or the owner's kind is not served. */
 export function ownerOf(kinds: KindTable, ref: ObjectRef, object: JsonObject | undefined): ObjectRef | undefined {

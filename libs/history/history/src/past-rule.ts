@@ -2,7 +2,8 @@
 // when that version was last current, which is at the revision before the change that replaced or deleted it. The
 // permission to read it now is needed as well, and is checked by the callers.
 import { firstPassing } from "@keelson/base";
-import { keyOfRef, type ObjectRef } from "./object-ref.ts";
+import type { ObjectRef } from "@keelson/findings/object-ref";
+import { keyOfRef } from "./object-keys.ts";
 import type { IndexView, Row } from "./revision-index.ts";
 import type { RevisionSet } from "./revision-set.ts";
 

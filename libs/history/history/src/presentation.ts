@@ -1,7 +1,7 @@
 // Prepares stored objects for people: removes bookkeeping fields, and hides the values of Secrets.
 import { fieldAt, type JsonObject, lastAppliedAnnotation, objectAt } from "@keelson/api";
+import { isResource, type ResourceRef } from "@keelson/findings/object-ref";
 import { withField, withoutFields } from "./json.ts";
-import { isResource, type ResourceRef } from "./object-ref.ts";
 import { unrecordedValuesAnnotation } from "./recording/unrecorded-values.ts";
 import { hidePrivateKeys } from "./redaction/private-keys.ts";
 import { copiesOfValues, type MetadataField, noPast, type SecretPast } from "./secret-copies.ts";

@@ -3,6 +3,7 @@
 import { decodeStored, type JsonObject, type KindTable, textAt } from "@keelson/api";
 import { AppError, text, utf8 } from "@keelson/base";
 import { prefixRange, type StoreEntry, type WriteCause } from "@keelson/etcd-client";
+import { builtinRef, displayName, type ObjectRef } from "@keelson/findings/object-ref";
 import { mvccpb, type storepb } from "@keelson/wire";
 import { Access, type Authorize, type CallersPast } from "./access.ts";
 import { Budget } from "./budget.ts";
@@ -11,7 +12,7 @@ import type { HistorySource } from "./history.ts";
 import { withField } from "./json.ts";
 import { namespacesMax, readBatch, secretVersionsMax } from "./limits.ts";
 import { whyLost } from "./lost-version.ts";
-import { builtinRef, displayName, keyOfRef, type ObjectRef, refOfKey } from "./object-ref.ts";
+import { keyOfRef, refOfKey } from "./object-keys.ts";
 import { hideSecretValues, hideSensitive, isSecret, type Versions } from "./presentation.ts";
 import { lacksValues } from "./recording/unrecorded-values.ts";
 import type { IndexView, Row } from "./revision-index.ts";

@@ -3,13 +3,13 @@
 // It is derived from the store alone, and is rebuilt by scanning it.
 import { fnv32Offset, fnv32Text, text } from "@keelson/base";
 import type { WriteCause } from "@keelson/etcd-client";
+import type { ObjectRef } from "@keelson/findings/object-ref";
 import type { storepb } from "@keelson/wire";
 import { causeOfKey, commandOf, isByComponent, mayBeReaction, parseCause } from "./cause.ts";
 import { type Collection, Collections } from "./index/collections.ts";
 import { pageIds } from "./index/row-page.ts";
 import { type Place, RowTable } from "./index/row-table.ts";
 import { indexBytesDefault } from "./limits.ts";
-import type { ObjectRef } from "./object-ref.ts";
 
 export type ChangeType = "create" | "update" | "delete";
 

@@ -1,5 +1,6 @@
-// Identifies an object without its API version, and names it as kubectl does.
-import { builtinKinds, isStored, type JsonObject } from "@keelson/api";
+// Identifies an object without its API version, and names it as kubectl does. The history imports this file on its
+// own, as `@keelson/findings/object-ref`, so that it does not load the rules.
+import { builtinKinds, isStored, type JsonObject, type Kind } from "@keelson/api";
 
 /** A resource by its group and its plural name. */
 export type ResourceRef = { readonly group: string; readonly resource: string };
@@ -22,14 +23,19 @@ export function isResource(ref: ResourceRef, name: string): boolean {
   return resourceName(ref) === name;
 }
 
+/** Undefined for a custom resource. */
+export function builtinKindOf(ref: ResourceRef): Kind | undefined {
+  return builtinByName.get(resourceName(ref));
+}
+
 /** Whether the resource is not one of Kubernetes' own. */
 export function isCustom(ref: ResourceRef): boolean {
-  return !builtinByName.has(resourceName(ref));
+  return builtinKindOf(ref) === undefined;
 }
 
 /** An object's name as kubectl accepts it: `deployment/web`, `widgets.example.com/blue`. */
 export function displayName(ref: ObjectRef): string {
-  return `${builtinByName.get(resourceName(ref))?.singular ?? resourceName(ref)}/${ref.name}`;
+  return `${builtinKindOf(ref)?.singular ?? resourceName(ref)}/${ref.name}`;
 }
 
 /** The reference to an object of a resource such as `deployments.apps`. A cluster-scoped one drops the namespace. */

@@ -1,6 +1,6 @@
 // What the history API answers about an erasure, for `keelson forget`.
+import type { ObjectRef } from "@keelson/findings/object-ref";
 import type { BackupPlace, SafetyCopy } from "@keelson/wire";
-import type { ObjectRef } from "../object-ref.ts";
 
 /** An object that holds or held one of the erased values. */
 export type Copy = {

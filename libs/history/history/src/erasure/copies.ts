@@ -2,11 +2,12 @@
 // and ConfigMaps of the others: first as they are, then their history.
 import { type JsonObject, textAt } from "@keelson/api";
 import { encodeBase64, utf8 } from "@keelson/base";
+import { builtinRef, displayName, isResource, type ObjectRef } from "@keelson/findings/object-ref";
 import { plainRef } from "../change.ts";
 import { formatPath } from "../diff/path.ts";
 import { isLease } from "../heartbeats.ts";
 import { copySearch, readBatch } from "../limits.ts";
-import { builtinRef, displayName, isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { keyOfRef } from "../object-keys.ts";
 import { isSecret } from "../presentation.ts";
 import { batchesOf } from "../queries/page.ts";
 import { state } from "../queries/state.ts";

@@ -1,6 +1,6 @@
 // Finds the ReplicaSets and ControllerRevisions that a workload keeps only for a rollback. They hold its earlier pod templates.
 import { fieldAt, type JsonObject, numberAt, textAt } from "@keelson/api";
-import { isResource } from "../object-ref.ts";
+import { isResource } from "@keelson/findings/object-ref";
 import type { Found } from "../reader.ts";
 
 const deploymentRevision = ["metadata", "annotations", "deployment.kubernetes.io/revision"];

@@ -1,8 +1,8 @@
 // Cleans the annotation in which kubectl keeps the last applied manifest. It can hold values that the object has lost since.
 import { decodeStored, type JsonObject, lastAppliedAnnotation, textAt } from "@keelson/api";
 import { utf8 } from "@keelson/base";
+import type { ResourceRef } from "@keelson/findings/object-ref";
 import { mapTexts, withField } from "../json.ts";
-import type { ResourceRef } from "../object-ref.ts";
 import { plainText, plainTextsOf, valuesOf } from "./values.ts";
 
 const annotationPath = ["metadata", "annotations", lastAppliedAnnotation];

@@ -2,8 +2,8 @@
 // contents are lost. It also notes what a repeated erasure can no longer read from the version itself.
 import { decodeStored, type JsonObject, textAt } from "@keelson/api";
 import { utf8 } from "@keelson/base";
+import type { ObjectRef } from "@keelson/findings/object-ref";
 import { forgottenAnnotation } from "../lost-version.ts";
-import type { ObjectRef } from "../object-ref.ts";
 
 const rootAnnotation = "history.keelson.io/forgotten-with";
 const nodesAnnotation = "history.keelson.io/nodes";

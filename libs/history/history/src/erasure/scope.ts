@@ -2,9 +2,10 @@
 // directly or through others. Owners are matched by name, because an erasure covers all objects that ever had a name.
 import { controllerReference, isStored, type JsonObject, textAt } from "@keelson/api";
 import { AppError } from "@keelson/base";
+import { builtinRef, displayName, isResource, type ObjectRef } from "@keelson/findings/object-ref";
 import { isLease } from "../heartbeats.ts";
 import { readBatch } from "../limits.ts";
-import { builtinRef, displayName, isResource, keyOfRef, type ObjectRef, refOfKind } from "../object-ref.ts";
+import { keyOfRef, refOfKind } from "../object-keys.ts";
 import { ownerOf } from "../owners.ts";
 import { batchesOf } from "../queries/page.ts";
 import { state } from "../queries/state.ts";

@@ -1,8 +1,8 @@
 // Picks the texts of an object that may be credentials, so that their copies can be found after an erasure.
 import { type JsonObject, type JsonValue, lastAppliedAnnotation } from "@keelson/api";
 import { decodeBase64Loose, text } from "@keelson/base";
+import { isResource, type ResourceRef } from "@keelson/findings/object-ref";
 import { childrenOf, type Path } from "../diff/path.ts";
-import { isResource, type ResourceRef } from "../object-ref.ts";
 import { isSecret } from "../presentation.ts";
 import { isToolName } from "../secret-copies.ts";
 

@@ -1,6 +1,7 @@
 // The changes of one GitOps application, read once per request: all changes of a sync ask for the same few of them.
+import type { ObjectRef } from "@keelson/findings/object-ref";
 import { gitOpsReadsMax, gitOpsRowsMax } from "../limits.ts";
-import { keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { keyOfRef } from "../object-keys.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import type { IndexView, Row } from "../revision-index.ts";
 

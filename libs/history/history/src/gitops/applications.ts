@@ -1,6 +1,7 @@
 // The GitOps applications that the history knows: what each one manages, and which one manages an object.
+import { type ObjectRef, resourceName } from "@keelson/findings/object-ref";
 import { gitOpsApplicationsMax } from "../limits.ts";
-import { keyOfRef, type ObjectRef, refOfKind, resourceName } from "../object-ref.ts";
+import { keyOfRef, refOfKind } from "../object-keys.ts";
 import type { Found, Reader } from "../reader.ts";
 import { argoApplications } from "./argo-cd.ts";
 import { helmReleases, kustomizations } from "./flux.ts";

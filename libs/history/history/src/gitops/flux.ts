@@ -1,7 +1,7 @@
 // Flux's Kustomizations and HelmReleases. Before it applies, each controller sets the condition Reconciling and
 // `status.lastAttemptedRevision`. `lastAppliedRevision` and the inventory still describe the previous run then.
 import { conditionOf, isTerminating, type JsonObject, listAt, objectAt, textAt } from "@keelson/api";
-import type { ResourceRef } from "../object-ref.ts";
+import type { ResourceRef } from "@keelson/findings/object-ref";
 import type { Found, Reader } from "../reader.ts";
 import { type GitOpsSource, type GitOpsTool, isCommit, type Listed, withoutCredentials } from "./tool.ts";
 

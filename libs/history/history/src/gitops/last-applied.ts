@@ -1,7 +1,7 @@
 // What a GitOps application last did to each object of its inventory.
 import { type Change, changeOf } from "../change.ts";
 import { gitOpsInventoryMax, gitOpsObjectChangesMax } from "../limits.ts";
-import { keyOfRef } from "../object-ref.ts";
+import { keyOfRef } from "../object-keys.ts";
 import type { Found, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
 import { inventoryOf } from "./applications.ts";

@@ -3,10 +3,11 @@
 // the one that the controller had announced by then.
 import { isTerminating, textAt } from "@keelson/api";
 import type { WriteCause } from "@keelson/etcd-client";
+import type { ObjectRef } from "@keelson/findings/object-ref";
 import { mayBeReaction, toolOf } from "../cause.ts";
 import { fieldChanges } from "../diff/field-changes.ts";
 import { gitOpsDepthMax } from "../limits.ts";
-import { keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { keyOfRef } from "../object-keys.ts";
 import { withoutBookkeeping } from "../presentation.ts";
 import type { Found, LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";

@@ -1,7 +1,7 @@
 // What the history needs to know about a GitOps controller. Its applications are custom resources: Flux's
 // Kustomizations and HelmReleases, and Argo CD's Applications.
 import type { JsonObject } from "@keelson/api";
-import type { ObjectRef, ResourceRef } from "../object-ref.ts";
+import type { ObjectRef, ResourceRef } from "@keelson/findings/object-ref";
 import type { Found, LoadedChange, Reader } from "../reader.ts";
 
 /** What a controller applies from. Each field is absent unless it is certain. */

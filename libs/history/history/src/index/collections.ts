@@ -1,5 +1,6 @@
 // The index's objects, grouped by resource and namespace. A group has what its objects' keys share, and their last rows.
-import { type ObjectRef, refOfKey, resourceName } from "../object-ref.ts";
+import { type ObjectRef, resourceName } from "@keelson/findings/object-ref";
+import { refOfKey } from "../object-keys.ts";
 import { LastRows, type RowNames } from "./last-rows.ts";
 
 export type Collection = {

@@ -1,13 +1,14 @@
 // `keelson blame`: the change that last set each field of an object.
 import { jsonEqual, type JsonObject, type JsonValue } from "@keelson/api";
 import { AppError } from "@keelson/base";
+import { displayName, type ObjectRef } from "@keelson/findings/object-ref";
 import { type Change, changeOf } from "../change.ts";
 import { formatPath, type Path, valueAt } from "../diff/path.ts";
 import { yamlLines } from "../diff/yaml-lines.ts";
 import { mayLackRenewals, renewTimePath } from "../heartbeats.ts";
 import { blameExactMax, readBatch } from "../limits.ts";
 import { requireNotErased, whyLost } from "../lost-version.ts";
-import { displayName, keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { keyOfRef } from "../object-keys.ts";
 import { withoutBookkeeping } from "../presentation.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";

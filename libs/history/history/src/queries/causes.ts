@@ -1,5 +1,6 @@
 // Follows causes backwards from a change, and effects forwards. A chain ends at a change that the caller may not read.
 import TinyQueue from "tinyqueue";
+import { isCustom } from "@keelson/findings/object-ref";
 import { type Change, changeOf } from "../change.ts";
 import {
   causeLinksMax,
@@ -10,7 +11,7 @@ import {
   inferenceWindowMs,
   pageReadsMax,
 } from "../limits.ts";
-import { isCustom, keyOfRef } from "../object-ref.ts";
+import { keyOfRef } from "../object-keys.ts";
 import { ownerOf } from "../owners.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";

@@ -1,11 +1,12 @@
 // `keelson diff`: the objects that differ between two revisions. It reads only objects that changed in between.
+import { displayName, type ObjectRef } from "@keelson/findings/object-ref";
 import { plainRef, tidy } from "../change.ts";
 import { fieldChanges } from "../diff/field-changes.ts";
 import { mayLackRenewals, renewTimePath } from "../heartbeats.ts";
 import { withoutFields } from "../json.ts";
 import { pageBytesMax, pageReadsMax, readBatch } from "../limits.ts";
 import { whyLost } from "../lost-version.ts";
-import { displayName, keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { keyOfRef } from "../object-keys.ts";
 import type { Versions } from "../presentation.ts";
 import type { Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";

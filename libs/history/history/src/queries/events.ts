@@ -1,6 +1,6 @@
 // `keelson events`: searches the Events of the whole history, including those that have expired.
 import { fieldAt, textAt } from "@keelson/api";
-import { isResource } from "../object-ref.ts";
+import { isResource } from "@keelson/findings/object-ref";
 import type { LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
 import { fillPage, type Page } from "./page.ts";

@@ -1,9 +1,9 @@
 // Changes with their whole objects and causes: what `keelson export` writes after the first state.
 import type { JsonObject } from "@keelson/api";
 import type { WriteCause } from "@keelson/etcd-client";
+import type { ObjectRef } from "@keelson/findings/object-ref";
 import { changeOf } from "../change.ts";
 import { isLease } from "../heartbeats.ts";
-import type { ObjectRef } from "../object-ref.ts";
 import type { Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
 import { withheldError } from "../withheld.ts";

@@ -1,6 +1,7 @@
 // Which objects a query is about.
 import { isTerminating } from "@keelson/api";
-import { isResource, keyOfRef, type ObjectRef, type ResourceRef } from "../object-ref.ts";
+import { isResource, type ObjectRef, type ResourceRef } from "@keelson/findings/object-ref";
+import { keyOfRef } from "../object-keys.ts";
 import type { IndexView, Row } from "../revision-index.ts";
 import type { LoadedChange } from "../reader.ts";
 

@@ -2,8 +2,9 @@
 // keys that the caller may list, so neither its work nor its continue token depends on hidden objects.
 import { isStored, type JsonObject } from "@keelson/api";
 import { AppError } from "@keelson/base";
+import { displayName, type ObjectRef } from "@keelson/findings/object-ref";
 import { pageReadsMax } from "../limits.ts";
-import { displayName, keyOfRef, type ObjectRef, refOfKind } from "../object-ref.ts";
+import { keyOfRef, refOfKind } from "../object-keys.ts";
 import { isSecret, mapSecretValues, withoutCopies } from "../presentation.ts";
 import type { Found, FoundPage, Reader } from "../reader.ts";
 import { lacksValues } from "../recording/unrecorded-values.ts";

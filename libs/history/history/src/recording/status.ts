@@ -1,5 +1,5 @@
 // What a recording of another cluster says about itself: which objects it has, and when it did not see their changes.
-import { type ObjectRef, type ResourceRef, resourceName } from "../object-ref.ts";
+import { type ObjectRef, type ResourceRef, resourceName } from "@keelson/findings/object-ref";
 
 /** Tells one cluster from another. A field is absent if it may not be read. */
 export type ClusterIdentity = {

@@ -1,28 +1,12 @@
-// Identifies an object without its API version, and converts between that and store keys. It needs no table of served
-// kinds, so it also works for custom resources whose definition has been deleted.
+// Finds the object that a store key or a user's KIND/NAME refers to, and the key of an object. Keys need no table of
+// served kinds, so they also work for custom resources whose definition has been deleted.
 import { builtinKinds, isStored, type Kind, type KindTable } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import type { ObjectRef, ResourceRef } from "@keelson/findings";
-
-export type { ObjectRef, ResourceRef };
+import { builtinKindOf, type ObjectRef } from "@keelson/findings/object-ref";
 
 // Of kinds that share their storage, such as the two of Events, the core group's comes first.
 const builtins = builtinKinds.all.filter(isStored).toSorted((a, b) => a.group.length - b.group.length);
 const builtinByPrefix = new Map(builtins.toReversed().map((kind) => [kind.keyPrefix, kind]));
-const builtinByName = new Map(builtins.map((kind) => [resourceName(kind), kind]));
-
-/** `deployments.apps`, or `pods`. */
-export function resourceName({ group, resource }: ResourceRef): string {
-  return group === "" ? resource : `${resource}.${group}`;
-}
-
-export function isResource(ref: ResourceRef, name: string): boolean {
-  return resourceName(ref) === name;
-}
-
-export function isCustom(ref: ResourceRef): boolean {
-  return !builtinByName.has(resourceName(ref));
-}
 
 /** Undefined for a key that holds no API object. */
 export function refOfKey(key: string): ObjectRef | undefined {
@@ -45,20 +29,8 @@ export function refOfKey(key: string): ObjectRef | undefined {
 
 /** With an empty name, the prefix of the resource's objects in the namespace, or in all namespaces. */
 export function keyOfRef(ref: ObjectRef): string {
-  const prefix = builtinByName.get(resourceName(ref))?.keyPrefix ?? `/registry/${ref.group}/${ref.resource}`;
+  const prefix = builtinKindOf(ref)?.keyPrefix ?? `/registry/${ref.group}/${ref.resource}`;
   return ref.namespace === "" ? `${prefix}/${ref.name}` : `${prefix}/${ref.namespace}/${ref.name}`;
-}
-
-/** As kubectl accepts it: `deployment/web`, `widgets.example.com/blue`. */
-export function displayName(ref: ObjectRef): string {
-  return `${builtinByName.get(resourceName(ref))?.singular ?? resourceName(ref)}/${ref.name}`;
-}
-
-/** A built-in object, by the resource's name such as `deployments.apps`. */
-export function builtinRef(resource: string, namespace: string, name: string): ObjectRef {
-  const [plural = "", ...group] = resource.split(".");
-  const isNamespaced = builtinByName.get(resource)?.namespaced ?? true;
-  return { group: group.join("."), resource: plural, namespace: isNamespaced ? namespace : "", name };
 }
 
 /** The reference for an object of a served kind. */
