@@ -2,12 +2,12 @@
 // results and leaves the same objects.
 import { expect, test } from "vitest";
 import { type ObjectLike, resources, type ResourceType } from "@keelson/api";
-import { createPrng, type Prng, text, utf8 } from "@keelson/base";
+import { createPrng, type Prng } from "@keelson/base";
 import { type ApiClient, type ApiOutcome, createApiClient } from "@keelson/control";
 import { createMemoryApi } from "@keelson/memory-api";
-import type { HttpClient } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";
-import { createTestServer, type TestServer } from "../../services/apiserver/src/testing/test-server.ts";
+import { createTestServer } from "../../services/apiserver/src/testing/test-server.ts";
+import { httpTo } from "./http-to-server.ts";
 
 const callsPerSeed = 60;
 
@@ -15,7 +15,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])("calls of seed %i end alike on both", async 
   const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
   const server = await createTestServer(clock);
   const real = createApiClient({
-    http: httpTo(server),
+    http: httpTo(() => server, clock),
     clock,
     config: {
       servers: ["https://api"],
@@ -100,24 +100,4 @@ function objectOf(type: ResourceType, name: string): ObjectLike {
     metadata,
     spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } },
   } as ObjectLike;
-}
-
-function httpTo(server: TestServer): HttpClient {
-  return {
-    origin: () => ({
-      request: async ({ method, target, headers, body }) => {
-        const answer = await server.send({ method, path: target, headers: headers ?? {}, body: body && text(body) });
-        return {
-          status: answer.code,
-          headers: answer.headers,
-          body: (async function* () {
-            yield utf8(answer.text());
-          })(),
-          cancel: () => answer.disconnect(),
-        };
-      },
-      upgrade: () => Promise.reject(new Error("nothing here leaves HTTP")),
-      close: () => undefined,
-    }),
-  };
 }
