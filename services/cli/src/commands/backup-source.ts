@@ -6,8 +6,8 @@ import { createGrpcClient } from "@keelson/adapters/grpc";
 import { productVersion } from "@keelson/adapters/node";
 import type { BackupContents, BackupManifest, BackupOrigin } from "@keelson/backup";
 import { roleNames } from "@keelson/lifecycle";
-import { AppError, messageOf } from "@keelson/base";
-import { keyringFileName } from "@keelson/components/encryption";
+import { AppError, messageOf, text, utf8 } from "@keelson/base";
+import { keyringFileName, type Progress, progressKey } from "@keelson/components/encryption";
 import { loadSettings, type MachineFiles, machineFiles, machineManifest, type MachineSettings } from "@keelson/machine";
 import type { RpcChannel, TlsMaterial } from "@keelson/ports";
 import type { FlagSpec } from "@keelson/process";
@@ -94,8 +94,12 @@ export async function withBackupSource<T>(
   }
 }
 
+/** Throws AppError `backup.file-error` if the keys of the Secrets are lost: such a backup would replace those that have them. */
 export async function manifestOf({ files, settings }: Machine, channel: RpcChannel): Promise<BackupManifest> {
   const { members } = await listMembers(channel);
+  const keyring = files.pki(keyringFileName);
+  if (!existsSync(keyring) && (await hasEncryptedSecrets(channel)))
+    throw new AppError("backup.file-error", `${keyring}, which the backup must carry, is missing`);
   return machineManifest(files, settings, members.flatMap(({ peerURLs }) => peerURLs.slice(0, 1)).map(hostOfUrl));
 }
 
@@ -167,6 +171,15 @@ async function identityOf(
 async function listMembers(channel: RpcChannel): Promise<etcdserverpb.MemberListResponse> {
   try {
     return await channel.unary(etcdserverpb.Cluster.MemberList, {}, { timeoutMs: callLimitMs });
+  } catch (error) {
+    throw storeFailure(error);
+  }
+}
+
+async function hasEncryptedSecrets(channel: RpcChannel): Promise<boolean> {
+  try {
+    const { kvs } = await channel.unary(etcdserverpb.KV.Range, { key: utf8(progressKey) }, { timeoutMs: callLimitMs });
+    return kvs.some(({ value }) => (JSON.parse(text(value)) as Progress).rewrittenWith !== undefined);
   } catch (error) {
     throw storeFailure(error);
   }

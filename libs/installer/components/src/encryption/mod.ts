@@ -11,5 +11,5 @@ export {
   renderKeyring,
 } from "./keyring.ts";
 export { holderOf, type KeyHolder } from "./next-step.ts";
-export { readProgress } from "./progress.ts";
+export { type Progress, progressKey, readProgress } from "./progress.ts";
 export { advanceEncryption, type EncryptedCluster, requestRotation, unfinishedEncryption } from "./rotation.ts";

@@ -3,7 +3,7 @@
 import { AppError, text, utf8 } from "@keelson/base";
 import type { EtcdClient } from "@keelson/etcd-client";
 
-const progressKey = "/keelson/encryption/progress";
+export const progressKey = "/keelson/encryption/progress";
 
 export type Progress = {
   /** A user has asked to replace this key. The request is met once a newer one exists. */

@@ -130,7 +130,7 @@ class KeyFollower {
     const { pki } = this.#context.files;
     const lostKeyring = {
       check: "Encryption",
-      message: `${pki(keyringFileName)} is missing, so an API server that starts cannot read Secrets`,
+      message: `${pki(keyringFileName)} is missing, so no backup is made, and an API server that starts cannot read Secrets`,
       remedy: "Put the file back, or restore a backup, which has it.",
     };
     const lostPassphrase = {
