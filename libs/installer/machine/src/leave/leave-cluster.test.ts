@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, w
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { defaultBackupDirectory } from "../backup/default-schedule.ts";
 import { type MachineFiles, machineFiles } from "../files.ts";
 import { resetMachine } from "./leave-cluster.ts";
 
@@ -57,3 +58,22 @@ test("a forced reset with unreadable settings asks before it erases a store", as
   );
   expect([files.settings, files.layout.data("store")].every((path) => existsSync(path))).toBe(true);
 });
+
+test.for([undefined, "{"])(
+  "a machine in no cluster asks once before it erases backups: settings %s",
+  async (settings) => {
+    const files = machineWith([]);
+    const backup = join(defaultBackupDirectory(files), "brought-here.enc");
+    for (const path of [backup, files.settings]) mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(backup, "1");
+    if (settings !== undefined) writeFileSync(files.settings, settings);
+    const reset = (ask: () => Promise<void>) =>
+      resetMachine(files, () => undefined, { isForced: true, beforeLastCopy: ask });
+    await expect(reset(beforeLastCopy)).rejects.toThrow("not confirmed");
+    expect(existsSync(backup)).toBe(true);
+
+    let questions = 0;
+    await reset(() => Promise.resolve(void questions++));
+    expect([questions, existsSync(backup)]).toEqual([1, false]);
+  },
+);

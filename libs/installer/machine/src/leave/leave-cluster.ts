@@ -2,9 +2,11 @@
 import { existsSync, rmSync } from "node:fs";
 import { AppError, messageOf } from "@keelson/base";
 import { leave, reset } from "@keelson/lifecycle";
+import { defaultBackupDirectory } from "../backup/default-schedule.ts";
 import type { MachineFiles } from "../files.ts";
+import { entriesOf } from "../host/empty-folders.ts";
 import { lifecyclePorts } from "../lifecycle/lifecycle-ports.ts";
-import { findSettings } from "../settings/machine-settings.ts";
+import { findSettings, type MachineSettings } from "../settings/machine-settings.ts";
 
 export type Say = (text: string) => void;
 
@@ -35,10 +37,25 @@ export async function resetMachine(files: MachineFiles, say: Say, options: Reset
         "machine.bad-settings",
         `${messageOf(error)}; --force resets this machine regardless, and erases any copy of the store on it`,
       );
-    if ([files.layout.data("store"), files.pki("ca.key")].some((path) => existsSync(path)))
+    if (hasBackups(files) || [files.layout.data("store"), files.pki("ca.key")].some((path) => existsSync(path)))
       await beforeLastCopy("cluster");
     beforeLastCopy = () => Promise.resolve();
     rmSync(files.settings);
   }
+  if (hasBackups(files) && !hasCluster(findSettings(files.settings))) {
+    await beforeLastCopy("cluster");
+    beforeLastCopy = () => Promise.resolve();
+  }
   await reset(lifecyclePorts(files, { say, deletesData }), isForced, beforeLastCopy);
+}
+
+function hasBackups(files: MachineFiles): boolean {
+  return entriesOf(defaultBackupDirectory(files)).length > 0;
+}
+
+/** Without one, no other machine is known to have what the backups have: they may have been brought here for a restore. */
+function hasCluster(settings: MachineSettings | undefined): boolean {
+  return (
+    settings !== undefined && !(settings.operation?.kind === "restore" && settings.operation.previous === undefined)
+  );
 }
