@@ -1,9 +1,11 @@
 // `keelson forget`: erases an object's past from every copy that the cluster keeps. It shows its plan and asks, and it says
 // "erased" only after every place has confirmed that.
 import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
 import { AppError } from "@keelson/base";
 import { ApiError, type Query } from "@keelson/control";
 import type { ErasurePlan, ErasureResult, FormerRevision, PendingPlace } from "@keelson/history/erasure";
+import type { SafetyCopy } from "@keelson/wire";
 import { describeCluster } from "../../history/cluster-name.ts";
 import { requireConfirmation } from "../../history/confirm.ts";
 import type { Connection } from "../../history/connection.ts";
@@ -43,7 +45,8 @@ It names the backups and the other objects that still have an erased value. The 
     const dataDir = cluster?.recording === undefined ? cluster?.dataDir : undefined;
     const localCopies = dataDir === undefined ? undefined : await import("../../history/local-copies.ts");
 
-    const planned = await connection.call<ErasurePlan>("POST", "erasures", { ...query, dryRun: true });
+    const askPlan = () => connection.call<ErasurePlan>("POST", "erasures", { ...query, dryRun: true });
+    const planned = await askPlan();
     const local = dataDir === undefined ? undefined : localCopies?.findLocalCopies(dataDir, planned.sinceMs);
     const plan = withLocal(planned, local);
     if (values["dry-run"]) {
@@ -55,6 +58,7 @@ It names the backups and the other objects that still have an erased value. The 
       const where = namespace === undefined ? " in all namespaces" : ` in the namespace ${namespace}`;
       const question = `Erase the past of ${plan.object}${values.all ? where : ""} from ${cluster ? describeCluster(cluster) : "the cluster"}?`;
       await requireConfirmation(context, { question, flag: "--yes" });
+      requireNothingMore(planned, await askPlan());
     }
 
     const formerRevisions = await deleteFormerRevisions(connection, plan.formerRevisions);
@@ -76,6 +80,23 @@ It names the backups and the other objects that still have an erased value. The 
     return isErased ? 0 : 1;
   },
 });
+
+/**
+ * The server plans anew when it erases. While the question was open, the object may have been deleted, or a rollout or a
+ * restore may have left a copy of the store. Throws AppError `cli.not-confirmed` if that would be erased too.
+ */
+export function requireNothingMore(shown: ErasurePlan, now: ErasurePlan): void {
+  const isShown = (copy: SafetyCopy): boolean => shown.safetyCopies.some((one) => isDeepStrictEqual(one, copy));
+  const more = [
+    ...(shown.exists && !now.exists ? [`the last version of ${now.object}, which was deleted meanwhile`] : []),
+    ...now.safetyCopies.filter((copy) => !isShown(copy)).map(({ path, machine }) => `a new ${path} on ${machine}`),
+  ];
+  if (more.length > 0)
+    throw new AppError(
+      "cli.not-confirmed",
+      `nothing was changed, because this would now also erase ${more.join(", and ")}; run the command again`,
+    );
+}
 
 function withLocal(plan: ErasurePlan, local: LocalCopies | undefined): Erasure {
   return {
