@@ -13,3 +13,4 @@ export { userEncryptionConfigOf } from "./encryption.ts";
 export { missingPackages, whySimulated } from "./needs-of-host.ts";
 export { packageRoot } from "./package-root.ts";
 export { withLocalEncryption } from "./keep-encrypted.ts";
+export { watchForwarding } from "./machines/machine-bridge.ts";

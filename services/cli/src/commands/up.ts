@@ -19,7 +19,7 @@ import {
   sourceEnding,
   startingPids,
 } from "@keelson/supervisor";
-import { prepareDataDirectory } from "@keelson/local";
+import { prepareDataDirectory, watchForwarding } from "@keelson/local";
 import {
   parseStoreUp,
   parseUp,
@@ -108,7 +108,9 @@ async function foreground(request: UpRequest, dataDir: string, context: CommandC
   };
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, stop);
   const { startCluster } = await import("@keelson/local/cluster");
+  const forwardingChanges = watchForwarding();
   cluster = await startCluster(request, dataDir, { onStep: progress.step, onDown: () => ended(0) });
+  for (const line of forwardingChanges()) progress.step(line);
   const { supervisor, layout } = cluster;
   supervisor.onChange(() => progress.show(supervisor.states()));
   if (stopping) {
@@ -153,6 +155,7 @@ async function detached(
   const own = words.filter((word) => !/^--?(detach|json)(=|$)/.test(word));
   // A supervisor that starts from the sources keeps Node's TypeScript compiler in memory.
   await ensureBundles();
+  const forwardingChanges = watchForwarding();
   const child = spawn(process.execPath, [ownModulesFlag, main, ...own], {
     detached: true,
     stdio: ["ignore", log, log],
@@ -173,6 +176,7 @@ async function detached(
       progress.show(states);
       if (left === 0) {
         progress.done();
+        for (const line of forwardingChanges()) progress.step(line);
         const report = (await askControl(layout.controlSocket, "GET", "/cluster")) as ClusterReport;
         const text = request.json
           ? `${JSON.stringify(jsonOf(report, request), null, 2)}\n`

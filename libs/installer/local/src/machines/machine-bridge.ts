@@ -37,6 +37,17 @@ export function removeBridge({ bridge, families }: MachineNetwork): void {
   attempt("ip", "link", "delete", bridge);
 }
 
+/** Call it before a start. The result returns a line for each setting that has been turned on since, and outlasts the cluster. */
+export function watchForwarding(
+  settings: readonly string[] = [ipv4Forwarding, `${ipv6Settings}/all/forwarding`],
+): () => readonly string[] {
+  const off = settings.filter((setting) => existsSync(setting) && !isOne(setting));
+  return () =>
+    off
+      .filter(isOne)
+      .map((setting) => `turned on this host's IP forwarding, which stays on after keelson down: ${setting}`);
+}
+
 /** Whether a new interface can have IPv6 addresses. */
 export function hasIpv6(): boolean {
   return existsSync(ipv6Settings) && !isOne(`${ipv6Settings}/default/disable_ipv6`);
