@@ -127,8 +127,6 @@ export const quotaEveryMs = 1_000;
 export const quotaBatch = { sizeMin: 4, sizeMax: 64 } as const;
 /** Batches in which a write may lose against other API servers; then 429 with Retry-After. */
 export const quotaAttemptsMax = 1_000;
-/** A charge is not released this soon, because an API server up to 0.6.0 stores the object only after it. */
-export const quotaSettledMs = 2_000;
 /** Interval of a full recalculation of all quotas. Pods can stop counting just because time passes. */
 export const quotaRecountMs = 300_000;
 /** Interval for finding policies whose expressions have not been type-checked. */

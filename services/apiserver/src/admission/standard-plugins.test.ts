@@ -62,9 +62,9 @@ it("of a hundred concurrent writers, exactly as many succeed as the quota allows
   expect(await used()).toEqual({ "count/configmaps": "40", configmaps: "40" });
 });
 
-it("a quota that is charged without a pause releases deleted objects, and keeps its recent charges", async () => {
+it("a quota that is charged without a pause releases deleted objects", async () => {
   await post(`${core}/configmaps`, { metadata: { name: "kept" } });
-  await quota({ configmaps: "8" });
+  await quota({ configmaps: "2" });
   const controllers = [quotaControllerOf(test.server), quotaControllerOf(test.server)];
   for (let second = 0; second < 20; second++) {
     await clock.advance(1_000);
@@ -72,10 +72,6 @@ it("a quota that is charged without a pause releases deleted objects, and keeps 
     await test.send({ method: "DELETE", path: `${core}/configmaps/brief` });
     for (const controller of controllers) await controller.pass();
   }
-  // The object that stays, and the charges of the last two seconds.
-  expect(await used()).toEqual({ configmaps: "3" });
-  await clock.advance(2_000);
-  for (const controller of controllers) await controller.pass();
   expect(await used()).toEqual({ configmaps: "1" });
 });
 
@@ -88,10 +84,6 @@ it("a quota counts what was there before, and gives back what is deleted", async
   expect((await post(`${core}/configmaps`, { metadata: { name: "old" } })).code).toBe(409);
   expect(await used()).toEqual({ configmaps: "1", pods: "0" });
   await test.send({ method: "DELETE", path: `${core}/configmaps/old` });
-  await keeper.pass();
-  // Usage is not lowered immediately, because an earlier release's charged write may still be in flight.
-  expect(await used()).toEqual({ configmaps: "1", pods: "0" });
-  await clock.advance(3_000);
   await keeper.pass();
   expect(await used()).toEqual({ configmaps: "0", pods: "0" });
   expect((await post(`${core}/configmaps?dryRun=All`, { metadata: { name: "dry" } })).code).toBe(201);

@@ -1,29 +1,21 @@
 // The quota controller: recalculates quota usage in namespaces that changed, which releases the usage of deleted objects.
 // Each write is conditional on the quota's revision that was counted. An object that the count missed has changed that
 // revision with its charge. So several API servers may run it concurrently, however far their caches lag.
-import { amountsOf, textsOf } from "@keelson/admission";
+import { textsOf } from "@keelson/admission";
 import { AppError, messageOf, text } from "@keelson/base";
-import { compareQuantity, conflict, jsonEqual, type KubeObject, notFound, type ResourceQuota } from "@keelson/api";
+import { conflict, jsonEqual, type KubeObject, notFound, type ResourceQuota } from "@keelson/api";
 import type { Scope, Telemetry } from "@keelson/ports";
 import type { WatchCache } from "../cache/watch-cache.ts";
-import { quotaEveryMs, quotaRecountMs, quotaSettledMs } from "../limits.ts";
+import { quotaEveryMs, quotaRecountMs } from "../limits.ts";
 import type { Modification } from "../storage/object-store.ts";
 import { countFor, quotaCause, type QuotaParts } from "./count.ts";
-import { chargesAfter, type RecentCharges, usageWithCharges } from "./recent-charges.ts";
 
 type QuotaControllerParts = QuotaParts & { readonly cache: WatchCache; readonly logger: Telemetry["logger"] };
-
-/** The time of a pass, and the charges whose writes may be in flight then. */
-type Pass = { readonly nowMs: number; readonly charges: RecentCharges | undefined };
 
 const quotas = { group: "", resource: "resourcequotas" };
 
 export class QuotaController {
   readonly #parts: QuotaControllerParts;
-  /** Namespaces to recalculate. */
-  readonly #touched = new Set<string>();
-  /** When each quota's current revision was first seen. */
-  readonly #seen = new Map<string, { readonly revision: string; readonly sinceMs: number }>();
   #countedTo = 0;
   #recountAtMs = 0;
 
@@ -52,19 +44,12 @@ export class QuotaController {
     if (nowMs >= this.#recountAtMs) {
       this.#recountAtMs = nowMs + quotaRecountMs;
       this.#countedTo = 0;
-      const keys = new Set(all.map(([key]) => text(key)));
-      for (const key of this.#seen.keys()) if (!keys.has(key)) this.#seen.delete(key);
     }
     const isChanged = all.length === 0 ? () => false : this.#changes();
-    const again = new Set(this.#touched);
-    this.#touched.clear();
-    this.#countedTo = cache.revision;
-    const pass = { nowMs, charges: chargesAfter(cache.collection("resourcequotas"), nowMs - quotaSettledMs) };
-    for (const [key, { object }] of all) {
-      const { namespace = "" } = object.metadata;
-      if (!isChanged(namespace) && !again.has(namespace)) continue;
-      if (!(await this.#count(text(key), object as ResourceQuota, pass))) this.#touched.add(namespace);
-    }
+    const { revision } = cache;
+    for (const [key, { object }] of all)
+      if (isChanged(object.metadata.namespace ?? "")) await this.#count(text(key), object as ResourceQuota);
+    this.#countedTo = revision;
   }
 
   /**
@@ -86,25 +71,9 @@ export class QuotaController {
     return (namespace) => namespaces.has(namespace);
   }
 
-  /** False if the quota must be recalculated again soon. */
-  async #count(key: string, seen: ResourceQuota, { nowMs, charges }: Pass): Promise<boolean> {
-    const { resourceVersion: revision = "" } = seen.metadata;
-    const known = this.#seen.get(key);
-    const sinceMs = known?.revision === revision ? known.sinceMs : nowMs;
-    this.#seen.set(key, { revision, sinceMs });
-    const total = countFor(this.#parts, seen);
-    const before = amountsOf(seen.status?.used);
-    const isLowered = [...before].some(([name, amount]) => {
-      const now = total.get(name);
-      return now !== undefined && compareQuantity(now, amount) < 0;
-    });
-    const isSettled = !isLowered || nowMs - sinceMs >= quotaSettledMs;
-    // A busy quota never settles, so all but its recent charges are released meanwhile, if those are known.
-    if (!isSettled && charges === undefined) return false;
-    const charged = charges?.get(key) ?? new Map();
-    const used = isSettled ? total : usageWithCharges(total, { recorded: before, charged });
-    const status = { hard: seen.spec?.hard ?? {}, used: textsOf(used) };
-    if (jsonEqual(seen.status, status)) return isSettled;
+  async #count(key: string, seen: ResourceQuota): Promise<void> {
+    const status = { hard: seen.spec?.hard ?? {}, used: textsOf(countFor(this.#parts, seen)) };
+    if (jsonEqual(seen.status, status)) return;
     await this.#parts.objects.modify(
       key,
       {
@@ -115,10 +84,9 @@ export class QuotaController {
       },
       ({ object }): Modification =>
         // If the quota was charged since it was counted, leave it to the next pass.
-        object.metadata.resourceVersion === revision
+        object.metadata.resourceVersion === seen.metadata.resourceVersion
           ? { kind: "write", object: { ...object, status } as KubeObject }
           : { kind: "keep" },
     );
-    return isSettled;
   }
 }
