@@ -54,8 +54,6 @@ for (const name of programNames()) {
   forward(main, join(output, "programs", `${name}.mjs`));
 }
 forward(join(output, "chaos/main.js"), join(output, "programs/chaos.mjs"));
-// An agent of 0.4 or earlier keeps running while its package is replaced, and starts its children with this path.
-forward(join(output, "libs/supervisor/src/own-modules/main.js"), join(checkout, installedHooks));
 
 writeFileSync(join(output, "build.json"), JSON.stringify(await sourceRevision()));
 runNode(

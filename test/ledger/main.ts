@@ -12,7 +12,7 @@ import { runUpgrade } from "./upgrade.ts";
 
 const usage = `node test/ledger/main.ts faults [--rounds N] [--pause-ms MS] [--checkout DIRECTORY] [--seed N]
 node test/ledger/main.ts client-go [--faults N] [--pause-ms MS] [--checkout DIRECTORY | --upstream] [--seed N]
-node test/ledger/main.ts upgrade --checkout DIRECTORY [--without WORKLOAD,...] [--seed N]`;
+node test/ledger/main.ts upgrade --checkout DIRECTORY [--seed N]`;
 
 /** No write of the client-go run may take longer. */
 const slowestWriteMsMax = 1_500;
@@ -26,7 +26,6 @@ const { values, positionals } = parseArgs({
     faults: { type: "string", default: "100" },
     "pause-ms": { type: "string", default: "2000" },
     checkout: { type: "string" },
-    without: { type: "string" },
     upstream: { type: "boolean", default: false },
   },
 });
@@ -42,7 +41,7 @@ async function run(command: string): Promise<boolean> {
   if (command === "faults" && !values.upstream)
     return report(await runFaults({ ...common, programs: await keelsonPrograms(), rounds: wholeNumber("rounds") }));
   if (command === "upgrade" && values.checkout !== undefined)
-    return report(await runUpgrade({ ...common, workloads: chosenWorkloads(), earlier: await keelsonPrograms() }));
+    return report(await runUpgrade({ ...common, workloads: workloadNames, earlier: await keelsonPrograms() }));
   tell(usage);
   return false;
 }
@@ -76,14 +75,6 @@ function report({ verdict, problems }: TrafficResult): boolean {
     `${accepted} writes accepted, ${refused} refused, ${unknown} unknown; ${changes} changes; ${problems.length} problems`,
   );
   return problems.length === 0;
-}
-
-function chosenWorkloads(): readonly WorkloadName[] {
-  const without = new Set(values.without?.split(","));
-  const chosen = workloadNames.filter((name) => !without.has(name));
-  if (chosen.length + without.size > workloadNames.length)
-    throw new Error(`--without takes ${workloadNames.join(", ")}`);
-  return chosen;
 }
 
 function wholeNumber(flag: "seed" | "rounds" | "faults" | "pause-ms"): number {

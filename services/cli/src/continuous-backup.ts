@@ -68,10 +68,10 @@ export async function checkLocation(
   log: StoreLog,
   isTakeover: boolean,
 ): Promise<readonly string[]> {
-  // A store that has just started draws its ID within moments. One of 0.5, which names no run, never does.
+  // A store that has just started draws its ID within moments.
   for (let left = idWait.tries; left > 0; left--) {
-    const { lineage, runId } = await log.read({ linearizable: true });
-    if (lineage !== undefined || runId === "") break;
+    const { lineage } = await log.read({ linearizable: true });
+    if (lineage !== undefined) break;
     await sleep(idWait.everyMs);
   }
   ensureDirectory(settings.location);

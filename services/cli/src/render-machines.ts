@@ -5,7 +5,7 @@ import { table } from "./render.ts";
 const missingReports: Readonly<Record<Exclude<MachineStatus["report"], "current">, string>> = {
   silent: "not reporting: the machine does not answer",
   stopped: "not reporting: its service was stopped",
-  none: "no report: an earlier release, or just starting",
+  none: "no report: just starting, or not a Keelson machine",
   unreadable: "no report: this release cannot read it",
 };
 

@@ -17,7 +17,5 @@ export function servedAddresses(informer: Informer<EndpointSlice>): ServedAddres
     const external = metadata.annotations?.[externalIpsAnnotation] ?? "";
     return external === "" ? (endpoints ?? []).flatMap((endpoint) => endpoint.addresses) : external.split(",");
   });
-  // Instances of earlier releases share one slice, without the annotation, and each adds its own address to the status.
-  const hasEarlierRelease = slices.some(({ metadata }) => metadata.annotations?.[externalIpsAnnotation] === undefined);
-  return { addresses: [...new Set(addresses)], isComplete: slices.length > 0 && !hasEarlierRelease };
+  return { addresses: [...new Set(addresses)], isComplete: slices.length > 0 };
 }

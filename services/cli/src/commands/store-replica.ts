@@ -53,8 +53,8 @@ async function addReplica(
     return await channel.unary(Replicas.Add, { peerUrls }, { metadata, timeoutMs: callTimeoutMs });
   } catch (error) {
     if (!(error instanceof RpcError)) throw error;
-    const isOld = error.status === rpcStatus.unimplemented;
-    const problem = isOld ? "this member has no replicas: it is etcd, or a release before 0.7" : error.message;
+    const isEtcd = error.status === rpcStatus.unimplemented;
+    const problem = isEtcd ? "this member is etcd, which has no replicas" : error.message;
     throw new AppError("cli.no-store", `${problem} (etcdctl member list shows the members)`, { cause: error });
   } finally {
     channel.close();

@@ -30,8 +30,7 @@ test.each([
   ["of another cluster, also a named one", prod, "staging", true, "records another cluster"],
   ["of a cluster whose UID the viewer may not get", prod, undefined, false, "is not known to record"],
   ["of such a cluster that the viewer names", prod, undefined, true, "secret"],
-  ["of an earlier release", undefined, "prod", false, "does not say which cluster"],
-  ["of an earlier release, with a named cluster", undefined, "prod", true, "secret"],
+  ["that does not name its cluster", undefined, "prod", true, "does not say which cluster"],
 ])("a recording %s", async (_, recorded, uid, isNamed, expected) => {
   const received: (string | undefined)[] = [];
   const location = await serve((salt, token) => {

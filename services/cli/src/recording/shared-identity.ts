@@ -38,10 +38,7 @@ export async function requireOwnRecording({ recorder, cluster, isNamed }: Shared
   const answer = await withClient(recorder, (client) => client.read(`${identityPath}?${salt}`));
   const refuse = (problem: string): AppError =>
     new AppError("record.other-cluster", `${recorder.servers[0]} ${problem}. Your token was not sent`);
-  if (!answer.ok) {
-    if (isNamed) return; // a recorder of release 0.5 or earlier
-    throw refuse(`does not say which cluster it records (${answer.status.code}): name that one with --context`);
-  }
+  if (!answer.ok) throw refuse(`does not say which cluster it records (${answer.status.code})`);
   const recorded = identityIn(answer.object as JsonObject);
   const found = await readClusterIdentity(cluster, recorded.namespace?.name);
   if (!isSameCluster(recorded, digestsOf(found, salt), { hasOtherAddress: true })) {

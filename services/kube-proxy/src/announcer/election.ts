@@ -9,8 +9,8 @@ export type Report = {
   readonly holds: readonly string[];
   /** The addresses that it is able to take. */
   readonly standsBy: readonly string[];
-  /** The addresses whose holder has answered its latest probe. Release 0.5 does not send this. */
-  readonly seesHeld?: readonly string[];
+  /** The addresses whose holder has answered its latest probe. */
+  readonly seesHeld: readonly string[];
 };
 
 /** `unknown`: it has not responded yet, and has not missed enough probes to be lost. */

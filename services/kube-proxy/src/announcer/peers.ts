@@ -74,9 +74,9 @@ export class Peers {
   }
 }
 
-/** Undefined for the response of another proxy, or of an earlier release. */
+/** Undefined for the response of another proxy. */
 function reportOf(body: string): Report | undefined {
   const { holds, standsBy, seesHeld } = (JSON.parse(body) ?? {}) as Partial<Report>;
-  if (!Array.isArray(holds) || !Array.isArray(standsBy)) return undefined;
-  return { holds, standsBy, seesHeld: Array.isArray(seesHeld) ? seesHeld : [] };
+  if (!Array.isArray(holds) || !Array.isArray(standsBy) || !Array.isArray(seesHeld)) return undefined;
+  return { holds, standsBy, seesHeld };
 }

@@ -31,8 +31,7 @@ export async function recordDirectory(
         metadata: { ...metadata, annotations },
       });
     }
-    // API servers up to 0.6 forbid the annotation. `LocalVolumes` adds it once they are upgraded.
-    if (result.ok || result.status.code === 403) return;
+    if (result.ok) return;
     if (result.status.code !== 409 || attempt === directoryRecordAttemptsMax)
       throw new AppError("kubelet.node-refused", `cannot annotate PersistentVolume ${name}: ${result.status.message}`);
   }

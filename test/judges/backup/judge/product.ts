@@ -1,5 +1,5 @@
-// The code under judgement, loaded from a checkout, so that the judge can also drive release 0.5.0. What the commands do
-// around the libraries is repeated here, for both releases.
+// The code under judgement, loaded from a checkout, so that the judge can also drive another release. What the commands do
+// around the libraries is repeated here.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -20,11 +20,7 @@ import type { backupService } from "../../../../services/store/src/rpc/backup.ts
 
 export type { Maintenance, Repository, Shipper };
 
-/** Release 0.5.0 lacks these. */
-type Later = "lateMemberOf" | "memberToken" | "restoredTagKeys";
-
-export type Product = Omit<typeof Backup, Later> &
-  Partial<Pick<typeof Backup, Later>> &
+export type Product = typeof Backup &
   Pick<typeof Base, "AppError"> &
   Pick<typeof Etcd, "createStoreState" | "encodeProposal"> &
   Pick<typeof Member, "firstIdentity" | "restoreBackup"> & {
@@ -87,10 +83,10 @@ export async function restore(
     const request = { moment, timeline, skipHistory: true, scratch };
     const { point, manifest, snapshotFile } = await product.fetchPoint(repository, listed, request);
     const identityAt = (bump: number): Member.StoreIdentity =>
-      identityWith(product, product.memberToken?.("", point, bump) ?? `/${point.timeline}/${point.revision}/${bump}`);
-    const late = product.lateMemberOf?.(point, (bump) => identityAt(bump).clusterId);
+      identityWith(product, product.memberToken("", point, bump));
+    const late = product.lateMemberOf(point, (bump) => identityAt(bump).clusterId);
     const bumpRevision = isBumped ? (late?.bumpRevision ?? point.bumpRevision) : 0;
-    const addedKeys = isBumped ? product.restoredTagKeys?.(point) : undefined;
+    const addedKeys = isBumped ? product.restoredTagKeys(point) : undefined;
     const identity = identityAt(bumpRevision);
     const disk = sparseDisk();
     await (await disk.open("/snapshot", { create: true })).write(readFileSync(snapshotFile), 0);

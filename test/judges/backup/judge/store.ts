@@ -90,8 +90,6 @@ export class Store {
     const reader = archiveReaderOf(disk);
     const archive = {
       hold: () => ({ reader, release: async () => undefined }),
-      // Earlier checkouts use this.
-      read: (use: (from: typeof reader) => Promise<void>) => use(reader),
     };
     const node = {
       state: this.state,

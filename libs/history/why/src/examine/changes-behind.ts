@@ -1,7 +1,7 @@
 // Asks a cluster's history for the change behind each root cause. The history reads no logs and may hold fewer rules,
 // so its problems are matched with the root cause first, and then with what follows from it.
 import { AppError, shellWord } from "@keelson/base";
-import { hasStatus, inParallel, type Query } from "@keelson/control";
+import { inParallel, type Query } from "@keelson/control";
 import type { Finding } from "@keelson/findings";
 import { isResource, keyOfRef, type ObjectRef, resourceName } from "@keelson/history";
 import type { HistoryClient } from "@keelson/history/client";
@@ -62,16 +62,12 @@ function subjectsOf({ root, effects }: Chain): readonly ObjectRef[] {
 
 async function waitsOf(history: HistoryClient, ref: ObjectRef, parameters: Query): Promise<readonly Wait[]> {
   const query = { object: `${resourceName(ref)}/${ref.name}`, namespace: ref.namespace, ...parameters };
-  for (const resource of ["diagnoses", "explanations"]) {
-    try {
-      return (await history.get<{ readonly waits: readonly Wait[] }>(resource, query)).waits;
-    } catch (error) {
-      if (!(error instanceof AppError)) throw error;
-      // An earlier release has only the second, costlier query.
-      if (!hasStatus(error, 403, 404)) break;
-    }
+  try {
+    return (await history.get<{ readonly waits: readonly Wait[] }>("diagnoses", query)).waits;
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    return [];
   }
-  return [];
 }
 
 /** Where a log explains a failure, the history sees no more than one of these. */
@@ -90,8 +86,7 @@ function matching(waits: readonly Wait[], chain: Chain): readonly Verdict[] {
   return [...matched, ...behindFinalizer, ...behindLog].map(({ change, evidence, suspects, lastHealthy, unseen }) => ({
     change,
     evidence,
-    // An earlier release sends no suspects.
-    suspects: Array.isArray(suspects) ? suspects : [],
+    suspects,
     lastHealthy,
     ...(unseen && { unseen }),
   }));

@@ -115,7 +115,7 @@ async function openSnapshot(channel: RpcChannel): Promise<OpenSnapshot> {
 }
 
 function failed(cause: unknown): never {
-  const isOld = cause instanceof RpcError && cause.status === rpcStatus.unimplemented;
-  const reason = isOld ? "it is etcd, or a release of Keelson without continuous backup" : messageOf(cause);
+  const isEtcd = cause instanceof RpcError && cause.status === rpcStatus.unimplemented;
+  const reason = isEtcd ? "it is etcd, which has no continuous backup" : messageOf(cause);
   throw new AppError("backup.no-store", `cannot read the store: ${reason}`, { cause });
 }

@@ -1,5 +1,5 @@
-// Proves that the installer's grants expire when they should: the certificate key, join tokens, and the bindings of
-// earlier releases. Also that its RBAC objects are repaired without undoing an administrator's choices.
+// Proves that the installer's grants expire when they should: the certificate key, join tokens, and the legacy
+// bindings. Also that its RBAC objects are repaired without undoing an administrator's choices.
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { writeWhole } from "@keelson/adapters/whole-file";
@@ -20,7 +20,7 @@ import { createToken, deleteTokens, type TokenRequest } from "../api/token-opera
 import { machineFiles } from "../files.ts";
 import { sharedFiles } from "../pki/shared-keys.ts";
 import { removeBootstrapKubeconfig } from "./bootstrap-kubeconfig.ts";
-import { legacyBindings, ownCredentialsAnnotation, removeLegacyBindings } from "./legacy-bindings.ts";
+import { legacyBindings, removeLegacyBindings } from "./legacy-bindings.ts";
 
 const hourMs = 3_600_000;
 const files = machineFiles(mkdtempSync(`${tmpdir()}/keelson-access-`));
@@ -105,15 +105,9 @@ test("the join token stays on a worker only while the kubelet has no valid certi
   expect(existsSync(path)).toBe(false);
 });
 
-test("the bindings of earlier releases stay until the last node has its own credentials", async () => {
+test("the legacy bindings are deleted, and not created again", async () => {
   const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "r" };
   for (const name of legacyBindings) await api.create(resources.clusterrolebindings, { metadata: { name }, roleRef });
-  const annotations = { [ownCredentialsAnnotation]: "true" };
-  await api.create(resources.nodes, { metadata: { name: "new", annotations } });
-  await api.create(resources.nodes, { metadata: { name: "old" } });
-  expect(await removeLegacyBindings(api)).toEqual(["old"]);
-  expect(await Promise.all(legacyBindings.map(hasBinding))).toEqual([true, true]);
-  await api.patch(resources.nodes, "old", { metadata: { annotations } }, { type: "merge" });
   await removeLegacyBindings(api);
   await allowJoining(api);
   expect(await Promise.all(legacyBindings.map(hasBinding))).toEqual([false, false]);

@@ -1,33 +1,17 @@
-// Earlier releases run a node's pod network and proxy with the kubelet's credential, and bind their roles to all nodes.
-// Those bindings are deleted once every Node reports that it has dedicated credentials, and are never created again.
+// A cluster's stored objects may include two bindings that give every kubelet the roles of the pod network and the proxy.
+// Those processes have their own credentials, so the bindings are deleted.
 import { resources } from "@keelson/api";
 import type { ApiClient } from "@keelson/control";
 import { refused } from "../api/api-access.ts";
 
-/** Set to "true" on a Node by its machine's agent. */
-export const ownCredentialsAnnotation = "keelson.dev/own-network-credentials";
-
 export const legacyBindings = ["keelson:node-proxier", "keelson:pod-network"] as const;
 
-/** Returns the names of the nodes that the bindings are kept for; none once they are gone. */
-export async function removeLegacyBindings(client: ApiClient): Promise<readonly string[]> {
+export async function removeLegacyBindings(client: ApiClient): Promise<void> {
   const type = resources.clusterrolebindings;
-  const present: string[] = [];
   for (const name of legacyBindings) {
+    // Reading first keeps a delete request a minute out of the audit log.
     const found = await client.get(type, name);
-    if (found.ok) present.push(name);
-    else if (found.status.code !== 404) throw refused(name, found.status);
+    const result = found.ok ? await client.delete(type, name) : found;
+    if (!result.ok && result.status.code !== 404) throw refused(`to delete ${name}`, result.status);
   }
-  if (present.length === 0) return [];
-  const nodes = await client.list(resources.nodes);
-  if (!nodes.ok) throw refused("the list of nodes", nodes.status);
-  const dependent = nodes.object.items.filter(
-    ({ metadata }) => metadata.annotations?.[ownCredentialsAnnotation] !== "true",
-  );
-  if (dependent.length > 0) return dependent.map(({ metadata }) => metadata.name ?? "");
-  for (const name of present) {
-    const deleted = await client.delete(type, name);
-    if (!deleted.ok && deleted.status.code !== 404) throw refused(`to delete ${name}`, deleted.status);
-  }
-  return [];
 }

@@ -1,6 +1,5 @@
-// Proves that a worker's pod network and proxy work under control planes of an earlier release, move to their own certificates
-// when these are signed, and renew them.
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+// Proves that a worker's pod network and proxy get their own certificates when these are signed, and renew them.
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { resources } from "@keelson/api";
@@ -12,7 +11,6 @@ import { afterAll, expect, test } from "vitest";
 import { machineFiles } from "../files.ts";
 import { readKubeconfig } from "../pki/kubeconfigs.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
-import { ownCredentialsAnnotation } from "./legacy-bindings.ts";
 import { NetworkCertificate } from "./network-certificate.ts";
 import { NetworkCredentials } from "./network-credentials.ts";
 
@@ -23,13 +21,13 @@ const ca = await createCa("ca", Date.now() - 10 * dayMs);
 const issue = (commonName: string, nowMs = Date.now()) =>
   issueCertificate(ca, { commonName, usage: ["client"] }, nowMs);
 
-test("a worker borrows the kubelet's credential until its own are signed", async () => {
+test("a worker waits for its certificates, and restarts a process that runs with another identity", async () => {
   const kubelet = await issue(nodeUser("w1").commonName, Date.now() - dayMs);
   writeWhole(files.pki("ca.crt"), ca.certificate);
   const kubeconfig = renderKubeconfig({ user: "w1", servers: ["https://a:1"], ca: ca.certificate, ...kubelet });
   writeWhole(files.kubeconfig("kubelet"), kubeconfig);
+  writeWhole(files.kubeconfig("kube-proxy"), kubeconfig);
   const api = createMemoryApi(createVirtualClock(() => Promise.resolve()));
-  await api.create(resources.nodes, { metadata: { name: "w1" } });
   const acted: string[] = [];
   const credentials = new NetworkCredentials({
     files,
@@ -40,15 +38,10 @@ test("a worker borrows the kubelet's credential until its own are signed", async
     },
   });
   const reconcile = () => credentials.reconcile(api, new AbortController().signal);
-  const annotation = async (): Promise<unknown> => {
-    const node = await api.get(resources.nodes, "w1");
-    return node.ok && node.object.metadata.annotations?.[ownCredentialsAnnotation];
-  };
-  await reconcile();
-  expect(existsSync(files.kubeconfig("kube-proxy"))).toBe(false);
+  expect((await reconcile()).warnings).toEqual([]);
   for (let check = 0; check < 5; check++) await reconcile();
-  expect(readKubeconfig(files.kubeconfig("kube-proxy"))?.certificate).toBe(kubelet.certificate);
-  expect([await annotation(), (await reconcile()).warnings?.length]).toEqual([undefined, 2]);
+  expect((await reconcile()).warnings).toHaveLength(2);
+  expect(readKubeconfig(files.kubeconfig("pod-network"))).toBeUndefined();
 
   const type = resources.certificatesigningrequests;
   const requests = await api.list(type);
@@ -63,7 +56,7 @@ test("a worker borrows the kubelet's credential until its own are signed", async
   expect([...signed.keys()].toSorted()).toEqual(["kube-proxy", "pod-network"]);
   for (const [process, certificate] of signed)
     expect(readKubeconfig(files.kubeconfig(process))?.certificate).toBe(certificate);
-  expect([await annotation(), acted]).toEqual(["true", ["stop kube-proxy", "start kube-proxy"]]);
+  expect(acted).toEqual(["stop kube-proxy", "start kube-proxy"]);
 
   // A CA rotation gives the kubelet a new certificate, however recently the others were issued.
   const rotated = await issue(nodeUser("w1").commonName, Date.now() + 2_000);

@@ -1,17 +1,14 @@
-// Keeps pod-network.conf and kube-proxy.conf of a worker, and tells the cluster when a machine's processes no longer use the
-// kubelet's credential. Control planes of earlier releases approve no such certificate but grant nodes the same rights, so
-// under them the two files are copies of kubelet.conf until the control planes are upgraded.
+// Keeps pod-network.conf and kube-proxy.conf of a worker: it requests their certificates with the kubelet's credential, and
+// renews them.
 import { existsSync, readFileSync } from "node:fs";
 import { writeWhole } from "@keelson/adapters/whole-file";
-import { resources } from "@keelson/api";
 import { backoffMs } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import { type KeyPair, renderKubeconfig } from "@keelson/pki";
-import { apiOf, refused } from "../api/api-access.ts";
+import { apiOf } from "../api/api-access.ts";
 import { frontUrl, readKubeconfig } from "../pki/kubeconfigs.ts";
 import { repeat, type StepResult } from "../repeat.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
-import { ownCredentialsAnnotation } from "./legacy-bindings.ts";
 import { NetworkCertificate, type NetworkProcess } from "./network-certificate.ts";
 
 const checkEveryMs = 10_000;
@@ -21,13 +18,14 @@ const pauseMinMs = 100;
 const autoApprovalChecks = 5;
 /** A wrong clock makes every new certificate look due. A new kubelet certificate, as in a CA rotation, ends the wait. */
 const renewalGapMs = 10 * 60_000;
-const annotateEveryMs = 60_000;
 
 type Machine = Pick<AgentContext, "files" | "settings"> & {
   readonly supervisor: Pick<AgentContext["supervisor"], "act" | "states">;
 };
 
-export function keepNetworkCredentials(context: AgentContext): RunningTask {
+export function keepNetworkCredentials(context: AgentContext): RunningTask | undefined {
+  // A control plane issues its own certificates.
+  if (context.settings.role !== "worker") return undefined;
   const credentials = new NetworkCredentials(context);
   const kubeconfig = context.files.kubeconfig("kubelet");
   return repeat("obtain the credentials of the pod network and the proxy", async (signal) => {
@@ -43,15 +41,13 @@ export function keepNetworkCredentials(context: AgentContext): RunningTask {
 
 export class NetworkCredentials {
   readonly #machine: Machine;
-  /** Empty on a control plane, which issues its own certificates. */
   readonly #certificates: ReadonlyMap<NetworkProcess, NetworkCertificate>;
   readonly #issued = new Map<NetworkProcess, { readonly atMs: number; readonly kubeletCertificate: string }>();
-  #annotatedMs = Number.NEGATIVE_INFINITY;
   #waits = 0;
 
   constructor(machine: Machine) {
-    const { role, name } = machine.settings;
-    const processes: readonly NetworkProcess[] = role === "worker" ? ["pod-network", "kube-proxy"] : [];
+    const { name } = machine.settings;
+    const processes: readonly NetworkProcess[] = ["pod-network", "kube-proxy"];
     this.#machine = machine;
     this.#certificates = new Map(processes.map((process) => [process, new NetworkCertificate(process, name)]));
   }
@@ -61,15 +57,13 @@ export class NetworkCredentials {
     const pending: NetworkProcess[] = [];
     for (const [process, certificate] of this.#certificates)
       if (!(await this.#keep(process, certificate, { client, signal }))) pending.push(process);
-    if (pending.length === 0 && (await this.#annotate(client))) {
+    if (pending.length === 0) {
       this.#waits = 0;
       return { againMs: checkEveryMs };
     }
     const isLate = this.#waits >= autoApprovalChecks;
-    if (isLate) await this.#borrowKubeletCredential(client, pending);
     const warnings = (isLate ? pending : []).map(
-      (process) =>
-        `the certificate request of ${process} is pending: upgrade the control planes, or see kubectl get csr`,
+      (process) => `the certificate request of ${process} is pending: see kubectl get csr`,
     );
     return { againMs: backoffMs(++this.#waits, pauseMinMs, checkEveryMs), warnings };
   }
@@ -109,32 +103,5 @@ export class NetworkCredentials {
     if (!supervisor.states().some(({ name, alive, stopped }) => name === process && alive && !stopped)) return;
     await supervisor.act("stop", process);
     if (!signal.aborted) await supervisor.act("start", process);
-  }
-
-  async #borrowKubeletCredential(client: ApiClient, processes: readonly NetworkProcess[]): Promise<void> {
-    const { files } = this.#machine;
-    const without = processes.filter((process) => {
-      const certificate = readKubeconfig(files.kubeconfig(process))?.certificate ?? "";
-      return this.#certificates.get(process)?.isUsable(certificate, Date.now()) !== true;
-    });
-    // Only the bindings of earlier releases let a node read NetworkPolicies.
-    if (without.length === 0 || !(await client.list(resources.networkpolicies, { namespace: "kube-system" })).ok)
-      return;
-    const text = readFileSync(files.kubeconfig("kubelet"), "utf8");
-    for (const process of without) writeWhole(files.kubeconfig(process), text);
-  }
-
-  /** Returns false while the Node is not registered. Checked periodically, since a Node can be deleted or restored. */
-  async #annotate(client: ApiClient): Promise<boolean> {
-    if (performance.now() - this.#annotatedMs < annotateEveryMs) return true;
-    const { name } = this.#machine.settings;
-    let node = await client.get(resources.nodes, name);
-    if (node.ok && node.object.metadata.annotations?.[ownCredentialsAnnotation] !== "true") {
-      const patch = { metadata: { annotations: { [ownCredentialsAnnotation]: "true" } } };
-      node = await client.patch(resources.nodes, name, patch, { type: "merge" });
-    }
-    if (node.ok) this.#annotatedMs = performance.now();
-    else if (node.status.code !== 404) throw refused(`the annotation of node ${name}`, node.status);
-    return node.ok;
   }
 }

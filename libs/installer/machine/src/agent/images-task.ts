@@ -58,10 +58,6 @@ export function keepImages(context: AgentContext): RunningTask | undefined {
       const warnings = await images.sync(client, desired, signal);
       await removeUnlistedArchives(directory, desired.archives);
       return { againMs: syncEveryMs, warnings };
-    } catch (error) {
-      // The right to read them comes with the first upgraded control plane.
-      if (error instanceof AppError && error.code === "images.forbidden") return { againMs: syncEveryMs };
-      throw error;
     } finally {
       client.close();
     }

@@ -88,12 +88,7 @@ async function awaitNodeReady(withApi: WithApi, name: string, hasNetworkAddOn: b
   });
 }
 
-/** `onForbidden`: control planes of earlier releases let no bootstrap token read Nodes. */
-export async function findNode(
-  client: ApiClient,
-  name: string,
-  onForbidden: () => void,
-): Promise<NodeFacts | undefined> {
+export async function findNode(client: ApiClient, name: string): Promise<NodeFacts | undefined> {
   const found = await client.get(resources.nodes, name);
   if (found.ok)
     return {
@@ -103,8 +98,7 @@ export async function findNode(
         (label) => found.object.metadata?.labels?.[label] !== undefined,
       ),
     };
-  if (found.status.code === 403) onForbidden();
-  else if (found.status.code !== 404) throw refused(`Node ${name}`, found.status);
+  if (found.status.code !== 404) throw refused(`Node ${name}`, found.status);
   return undefined;
 }
 

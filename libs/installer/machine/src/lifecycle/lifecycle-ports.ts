@@ -126,16 +126,7 @@ export function lifecyclePorts(files: MachineFiles, inputs: LifecycleInputs): Li
       for (const { address } of members) hosts.add(address);
       return members;
     },
-    node: (name) =>
-      retrying(
-        () =>
-          withCluster((client) =>
-            findNode(client, name, () =>
-              say(`the control plane's release cannot tell whether the name ${name} is taken`),
-            ),
-          ),
-        nodeLimitMs,
-      ),
+    node: (name) => retrying(() => withCluster((client) => findNode(client, name)), nodeLimitMs),
     nodeDeletionProblem: (name) => withCluster((client) => nodeDeletionProblem(client, name)),
     survey: (addresses) =>
       surveyed === undefined

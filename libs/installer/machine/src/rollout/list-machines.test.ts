@@ -1,4 +1,4 @@
-// Proves that a Node cannot make itself a store member or redirect one, and that a machine of an earlier release gets its remedy.
+// Proves that a Node cannot make itself a store member or redirect one, and that a silent machine gets its remedy.
 import type { Node } from "@keelson/api";
 import { expect, test } from "vitest";
 import { encodeReport, reportAnnotation } from "../status/machine-report.ts";
@@ -13,7 +13,6 @@ function node(name: string, version: string | undefined, address = "10.0.0.9"): 
       version,
       notReady: [],
       warnings: [],
-      ...(version !== "0.4.0" && { takesOrders: true }),
     });
   return {
     metadata: { name, annotations: report === undefined ? {} : { [reportAnnotation]: report } },
@@ -29,7 +28,7 @@ test("the store says which machines have a member, and where they are", () => {
     isLearner: false,
     isUp: true,
   }));
-  const nodes = [node("cp", "0.5.0"), node("worker", "0.5.0"), node("odd", "0.5.0", "example.com/")];
+  const nodes = [node("cp", "0.8.0"), node("worker", "0.8.0"), node("odd", "0.8.0", "example.com/")];
   expect(listMachines(members, nodes, "cp")).toMatchObject([
     { name: "cp", address: "10.0.0.0", hasNode: true, hasStoreMember: true, isStoreLeader: true },
     { name: "small", address: "10.0.0.1", hasNode: false, hasStoreMember: true, isStoreLeader: false },
@@ -39,9 +38,8 @@ test("the store says which machines have a member, and where they are", () => {
 });
 
 test.each([
-  ["0.5.0", "allow TCP port 7444"],
-  ["0.4.0", "takes no orders: install the new release there and run keelson upgrade"],
-  [undefined, "release 0.1 or not a Keelson machine"],
+  ["0.8.0", "allow TCP port 7444"],
+  [undefined, "skip it if it is not a Keelson machine"],
 ])("the remedy for a silent machine of %s", (version, remedy) => {
   expect(listMachines([], [node("worker", version)], undefined)[0]?.remedy).toContain(remedy);
 });

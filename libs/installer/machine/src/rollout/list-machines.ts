@@ -5,7 +5,6 @@ import type { Node } from "@keelson/api";
 import type { ListedMachine, Member } from "@keelson/lifecycle";
 import { machinePorts } from "../listeners.ts";
 import { decodeReport, reportAnnotation } from "../status/machine-report.ts";
-import { textIn } from "./agent-client.ts";
 
 export function listMachines(
   members: readonly Member[],
@@ -47,11 +46,7 @@ function remedyFor(node: Node | undefined): string {
   const check = `Run keelson status there, and allow TCP port ${machinePorts.rollout} from the control planes`;
   const isReady = node?.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True");
   if (node === undefined || isReady !== true) return check;
-  const report = reportOf(node);
-  if (report?.takesOrders === true) return check;
-  const byHand = "install the new release there and run keelson upgrade, once";
-  if (report === undefined) return `It is of release 0.1 or not a Keelson machine: ${byHand}, or skip it`;
-  return `Its agent of ${textIn(report.version)} takes no orders: ${byHand}`;
+  return reportOf(node) === undefined ? "It publishes no report: skip it if it is not a Keelson machine" : check;
 }
 
 function reportOf(node: Node): ReturnType<typeof decodeReport> {

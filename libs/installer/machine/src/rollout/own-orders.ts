@@ -21,7 +21,7 @@ type Agent = Pick<AgentContext, "files" | "supervisor"> & { readonly loadedFiles
 type Needs = {
   /** The digest of a package. */
   readonly needs?: string;
-  /** The paths of files. Releases up to 0.5.0 ignore an order's files, and leave this field out. */
+  /** The paths of files. */
   readonly needsFiles?: readonly string[];
 };
 

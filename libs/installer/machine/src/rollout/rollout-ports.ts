@@ -143,10 +143,7 @@ async function prepare(
   try {
     const { needs, needsFiles } = await check();
     if (order.change.kind === "reconfigure") {
-      const offered = order.change.files ?? [];
-      if (offered.length > 0 && !Array.isArray(needsFiles))
-        say(`warning: ${machine.name} has a release that takes no files, so it keeps its own copies`);
-      const sent = filesToSend(flagFiles, offered, needsFiles);
+      const sent = filesToSend(flagFiles, order.change.files ?? [], needsFiles);
       if (sent.length === 0) return;
       say(`${machine.name}: sending ${sent.map(({ path }) => path).join(", ")}`);
       await call(machine, paths.putFiles, messageOfOrder({ contents: encodeContents(sent) }));

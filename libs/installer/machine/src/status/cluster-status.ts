@@ -20,8 +20,8 @@ export type MachineStatus = {
   /** A store-only machine has none. */
   readonly node: "Ready" | "NotReady" | "Unknown" | "None";
   /**
-   * `silent`: the machine does not answer, so its last report is not shown. `none`: it publishes no report, as earlier releases
-   * do not. `stopped`: its agent was stopped.
+   * `silent`: the machine does not answer, so its last report is not shown. `none`: it publishes no report.
+   * `stopped`: its agent was stopped.
    */
   readonly report: "current" | "silent" | "stopped" | "none" | "unreadable";
   readonly storeRole: StoreRole | undefined;
@@ -144,7 +144,7 @@ function reportState(
   { isReadable, isSilent }: { readonly isReadable: boolean; readonly isSilent: boolean },
 ): MachineStatus["report"] {
   if (isSilent) return text === stoppedReport ? "stopped" : "silent";
-  // A kubelet that runs although its agent has stopped belongs to an earlier release, or has only just started.
+  // A kubelet that runs although its agent has stopped has only just started.
   if (text === undefined || text === stoppedReport) return "none";
   return isReadable ? "current" : "unreadable";
 }

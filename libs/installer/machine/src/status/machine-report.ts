@@ -31,10 +31,9 @@ export type MachineReport = {
   /** Such as `dns` or `store (stopped)`. */
   readonly notReady: readonly string[];
   readonly warnings: readonly string[];
-  /** Absent in the reports of earlier releases. */
   readonly problems?: readonly Problem[];
   readonly store?: StoreReport;
-  /** Its agent can take part in `keelson upgrade --all`. */
+  /** Only release 0.8 reads it, to say why a machine does not answer `keelson upgrade --all`. */
   readonly takesOrders?: true;
   /** Its release knows the generated keys for Secrets, which a cluster uses once all its machines say so. */
   readonly encryptsSecrets?: true;
@@ -73,7 +72,7 @@ export function encodeReport(report: MachineReport): string {
 export function decodeReport(text: string): MachineReport | undefined {
   const fields = fieldsOf(parse(text));
   const { format, role, address, version, notReady, warnings, problems, store, storeMachines } = fields;
-  const { takesOrders, encryptsSecrets } = fields;
+  const { encryptsSecrets } = fields;
   if (format !== 1 || (role !== "control-plane" && role !== "worker" && role !== "store")) return undefined;
   if (typeof address !== "string" || typeof version !== "string") return undefined;
   const member = fieldsOf(store);
@@ -86,7 +85,6 @@ export function decodeReport(text: string): MachineReport | undefined {
     version: version.slice(0, 45),
     notReady: textsOf(notReady),
     warnings: textsOf(warnings),
-    ...(takesOrders === true && { takesOrders }),
     ...(encryptsSecrets === true && { encryptsSecrets }),
     ...(problems !== undefined && { problems: problemsOf(problems) }),
     ...(storeRole === undefined ? {} : { store: { role: storeRole, voters: textsOf(member["voters"]), ...ofData } }),

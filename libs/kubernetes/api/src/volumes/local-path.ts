@@ -5,7 +5,7 @@ export const localPath = {
   provisioner: "keelson.dev/local-path",
   /** On a Node: the directory in which it keeps such volumes, and from which it deletes them. */
   directoryAnnotation: "keelson.dev/local-volumes",
-  /** On a Node: "local" if its kubelet creates and deletes the directories of `local` volumes. Those up to 0.5 need `hostPath`. */
+  /** On a Node: always "local". The provisioner of release 0.8 makes `hostPath` volumes for a Node without it. */
   typeAnnotation: "keelson.dev/local-volume-type",
   /** On a `local` volume: "true" if its node is to create the directory where it is missing. */
   createAnnotation: "keelson.dev/create-directory",

@@ -119,8 +119,6 @@ function create(claim: PersistentVolumeClaim, storageClass: StorageClass, node: 
   const directory = node.metadata.annotations?.[localPath.directoryAnnotation];
   const directoryName = `${volumeName}_${namespace}_${name}`.slice(0, fileNameLengthMax);
   const path = `${directory ?? directoryDefault}/${directoryName}`;
-  // Backup tools skip `hostPath` volumes, so only a node that cannot serve a `local` one gets those.
-  const isLocal = directory === undefined || node.metadata.annotations?.[localPath.typeAnnotation] === "local";
   const host = node.metadata.labels?.["kubernetes.io/hostname"] ?? node.metadata.name ?? "";
   const object: PersistentVolume = {
     apiVersion: "v1",
@@ -130,7 +128,7 @@ function create(claim: PersistentVolumeClaim, storageClass: StorageClass, node: 
       labels: { [localPath.nodeLabel]: node.metadata.name ?? "" },
       annotations: {
         [volumeAnnotations.provisionedBy]: localPath.provisioner,
-        ...(isLocal && { [localPath.createAnnotation]: "true" }),
+        [localPath.createAnnotation]: "true",
         ...(isKeptAfterDeletion(claim, storageClass) && { [localPath.keepAnnotation]: "true" }),
       },
       ...(directory === undefined ? {} : { finalizers: [localPath.finalizer] }),
@@ -139,7 +137,8 @@ function create(claim: PersistentVolumeClaim, storageClass: StorageClass, node: 
       accessModes: claim.spec?.accessModes ?? [],
       capacity: { storage: claim.spec?.resources?.requests?.["storage"] ?? "0" },
       claimRef: { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name, uid, resourceVersion },
-      ...(isLocal ? { local: { path } } : { hostPath: { path, type: "DirectoryOrCreate" } }),
+      // Backup tools skip `hostPath` volumes.
+      local: { path },
       nodeAffinity: {
         required: {
           nodeSelectorTerms: [

@@ -39,9 +39,7 @@ const node = (name: string, directory?: string): Node => ({
   metadata: {
     name,
     labels: { "kubernetes.io/hostname": `host-${name}` },
-    ...(directory === undefined
-      ? {}
-      : { annotations: { [localPath.directoryAnnotation]: directory, [localPath.typeAnnotation]: "local" } }),
+    ...(directory === undefined ? {} : { annotations: { [localPath.directoryAnnotation]: directory } }),
   },
   status: { conditions: [{ type: "Ready", status: "True" }] },
 });
@@ -68,15 +66,10 @@ it("a volume is made where the claim's pod will run, in the directory that the n
   });
 });
 
-it("the volume is of type local, which backup tools read, unless the node's kubelet is too old to create one", () => {
-  const provision = (on: Node) => written(plan("d/data", claim(asked), storageClass("Immediate"), on));
-  const current = provision(node("n1", "/data"));
-  expect(current?.metadata?.annotations?.[localPath.createAnnotation]).toBe("true");
-  expect(current).not.toHaveProperty("spec.hostPath");
-  const annotations = { [localPath.directoryAnnotation]: "/data" };
-  const earlier = provision({ ...node("n1"), metadata: { name: "n1", annotations } });
-  expect(earlier).toHaveProperty("spec.hostPath", { path: "/data/pvc-C_d_data", type: "DirectoryOrCreate" });
-  expect(earlier).not.toHaveProperty("spec.local");
+it("the volume is of type local, which backup tools read", () => {
+  const volume = written(plan("d/data", claim(asked), storageClass("Immediate"), node("n1", "/data")));
+  expect(volume?.metadata?.annotations?.[localPath.createAnnotation]).toBe("true");
+  expect(volume).toHaveProperty("spec.local", { path: "/data/pvc-C_d_data" });
 });
 
 it("a claim whose node is gone is rescheduled", () => {

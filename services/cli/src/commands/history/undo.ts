@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "@keelson/base";
 import type { Query } from "@keelson/control";
-import { type Change, isSecret } from "@keelson/history";
 import { applyUndo, lossId, type Remark, type UndoPlan, type UndoSession } from "@keelson/undo";
 import { describeCluster } from "../../history/cluster-name.ts";
 import { requireConfirmation } from "../../history/confirm.ts";
@@ -118,16 +117,8 @@ its intended state was not seen.`,
 });
 
 /** The plan holds the values of Secrets, which are sent back to the server and never printed. */
-async function planOf(connection: Connection, target: Query): Promise<UndoPlan> {
-  const plan = await connection.get<UndoPlan>("undoplans", { ...target, showSecrets: true, deleteData: true });
-  return { ...plan, changes: plan.changes.map(withoutQuotedValue) };
-}
-
-/** A server of 0.5.0 or earlier quotes the values if one field of a Secret changed: `changed data.key from … to …`. */
-function withoutQuotedValue(change: Change): Change {
-  const [field = ""] = change.fields;
-  const mayQuote = isSecret(change.ref) && change.fields.length === 1 && change.did.includes(" to ");
-  return mayQuote ? { ...change, did: `changed ${field}` } : change;
+function planOf(connection: Connection, target: Query): Promise<UndoPlan> {
+  return connection.get<UndoPlan>("undoplans", { ...target, showSecrets: true, deleteData: true });
 }
 
 /** Returns what `applyUndo` needs of the cluster. */
