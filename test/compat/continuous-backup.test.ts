@@ -31,7 +31,7 @@ async function restore(location: string, to?: string): Promise<unknown> {
 }
 
 const latest = { keys: "key-0=2 key-1=6 key-5=4 other-1=5", roles: ["reader"] };
-const unproved = "not proved: release 0.5 w";
+const unproved = "not proved: some of these";
 
 test("the latest revision and an earlier time are restored", async () => {
   const location = unpacked();

@@ -1,4 +1,4 @@
-// Proves that today's programs start on the recorded clusters of every release since 0.2.0, serve their objects, and show
+// Proves that today's programs start on the recorded clusters of earlier releases, serve their objects, and show
 // their history.
 import { rmSync } from "node:fs";
 import { basename } from "node:path";

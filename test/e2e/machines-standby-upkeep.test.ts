@@ -31,7 +31,6 @@ test.skipIf(!onPath("kubectl"))(
     expect(await type("token", "create", "--print-join-command", "--root", standby.root)).toContain(
       `join ${first.address}:6443`,
     );
-    // Release 0.6 rejects this format.
     expect(JSON.parse(fileOn(standby, "etc/keelson/machine.json"))).toMatchObject({ format: 2 });
 
     await type(

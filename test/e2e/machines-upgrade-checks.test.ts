@@ -16,7 +16,7 @@ import { whyNoMachine } from "./offline-machine.ts";
 const release070 = "cbf1a943";
 
 describe.skipIf(whyNoMachine() !== undefined)("an upgrade", { timeout: 900_000 }, () => {
-  test("from 0.7.0 is told to go through 0.8.0, or to stop all machines", async () => {
+  test("from an older release is told to go through 0.8.0, or to stop all machines", async () => {
     const lab = new Lab("hollow");
     onTestFinished(() => lab.close(), 60_000);
     const earlier = checkOutRelease(release070, join(lab.folder, "earlier"));

@@ -107,7 +107,7 @@ plugins: [{name: PodSecurity, path: gone.yaml}]`,
   expect(problems[0]).toMatch(problem);
 });
 
-test("a backup of release 0.5.0 lacks the audit policy, and says how to do without it", async () => {
+test("a backup that lacks the audit policy says how to do without it", async () => {
   const { flagFiles: _, ...manifest } = manifestWith({
     ...encryptionWith(aescbc(key)),
     "apiserver.audit-policy-file": auditPolicy,

@@ -32,7 +32,7 @@ export type LedgerSimOptions = {
   readonly seed: number;
   readonly workloads: readonly WorkloadName[];
   readonly faults: readonly LedgerFault[];
-  /** These members answer the Sessions service with UNIMPLEMENTED, as etcd and release 0.6.0 do. */
+  /** These members answer the Sessions service with UNIMPLEMENTED, as etcd does. */
   readonly withoutSessions: readonly string[];
   /** The share of writes that a fault strikes on their way. */
   readonly faultShare: number;

@@ -80,7 +80,7 @@ export type SimOptions = {
   readonly stepRows?: number;
   /** The first entry that pauses does so until the faults end, and no renewal may wait for it. Only a corner sets it. */
   readonly holdsEntry?: boolean;
-  /** Members return with an outdated store ID, as from a rollback to release 0.5. Only a corner sets it. */
+  /** Members return with an outdated store ID, as older data can have. Only a corner sets it. */
   readonly rollsBack?: boolean;
   /** `log-rot` hits the files of data/log in a running member, instead of its WAL. */
   readonly damagesFiles?: boolean;

@@ -14,7 +14,7 @@ export function unsweptRows({ state, options: { storage } }: StoreNode): string 
   return (firsts[1] ?? Infinity) <= compactedRevision ? `the segment of revision ${firsts[0]}` : undefined;
 }
 
-/** Gives a stopped member an ID that the others lack, as if it had ignored their later one while it ran release 0.5. */
+/** Gives a stopped member an ID that the others lack, as if it had ignored their later one. */
 export function outdateStoreId(storage: OrderedStorage, id: string): void {
   const { settings } = openTables(storage, currentGeneration(storage));
   storage.write(() => settings.put(utf8("lineage"), storepb.Lineage.encode({ id })));

@@ -86,7 +86,7 @@ export class History {
 
   /**
    * A store that was restored from a backup can be behind the index. And one member can reach much further back than
-   * another, as during the upgrade that brings the archive.
+   * another, while that one still fetches the archive.
    */
   #isOfAnotherHistory({ currentRevision, compactedRevision }: Scanned, scannedAfter: number): boolean {
     const { revision, storeStart, isFull } = this.#index;

@@ -25,7 +25,7 @@ const cutByMemory =
   "the history commands reach less far back than the store, because the API server's index is full: " +
   "raise --history-size, or that server's --history-index-bytes";
 
-/** `status` is undefined for a store of an earlier release. */
+/** `status` is undefined if the store lacks that call, as etcd does. */
 export function retentionOf(status: storepb.HistoryStatusResponse | undefined, index: RevisionIndex): Retention {
   const isCutBySize = status?.isCutBySize === true;
   const oldest =

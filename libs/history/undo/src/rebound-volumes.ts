@@ -25,8 +25,8 @@ export class ReboundVolumes {
   }
 
   /**
-   * Returns what the step may write now. The policy is held back also if the step itself sets it: the plans of 0.5.0 do,
-   * and so does the undo of a command that both retained a volume and deleted its claim.
+   * Returns what the step may write now. The policy is held back also if the step itself sets it, as in the
+   * undo of a command that both retained a volume and deleted its claim.
    */
   safeVersion(step: UpdateStep, object: JsonObject): JsonObject {
     const key = keyOfRef(step.ref);

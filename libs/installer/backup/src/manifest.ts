@@ -19,7 +19,7 @@ export type BackupManifest = {
   readonly files?: Readonly<Record<string, string>>;
   /**
    * Contents in base64 by absolute path: every file that the flags in `cluster` name, directly or through another file.
-   * Backups of release 0.5.0 and earlier lack it.
+   * Older backups lack it.
    */
   readonly flagFiles?: Readonly<Record<string, string>>;
 };

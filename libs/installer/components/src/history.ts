@@ -93,7 +93,7 @@ const unarchived = { msMax: hourMs, bytesMax: 1024 * mebibyte } as const;
 
 export function storeHistoryFlags(settings: HistorySettings): Readonly<Record<string, string | number | boolean>> {
   const { historyMs, historyBytes, historySecretsMs = historyMs } = settings;
-  // A cluster of an earlier release may have machines whose API server cannot read the archive.
+  // Stored settings without a size ask for the whole history in the etcd API.
   const limitsMs = historyBytes === undefined ? [historyMs] : [historyMs, historySecretsMs, unarchived.msMax];
   const shortestMs = Math.min(...limitsMs.filter((ms) => ms > 0));
   return {

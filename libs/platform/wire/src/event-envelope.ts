@@ -43,7 +43,7 @@ export interface RevisionRecord {
 export interface Envelope {
   /** Store cluster id, 16 lower-case hex digits. */
   readonly clusterId: string;
-  /** The ID of the store's lineage. Releases up to 0.6 neither send nor read it. */
+  /** The ID of the store's lineage. Older messages of a stream lack it. */
   readonly lineage?: string | undefined;
   /** Generation of the capture stream, "" while the publisher does not know it. */
   readonly generation: string;

@@ -15,7 +15,7 @@ export type KeyErasure = { readonly key: string; readonly replacement: Uint8Arra
 
 /** `scan` and `revisions` throw AppError `store.no-history` if the store does not serve them. */
 export interface StoreHistory {
-  /** The next revisions after `after`, without values. A store of an earlier release ignores `until`. */
+  /** The next revisions after `after`, without values. */
   scan(after: number, options?: HistoryReadOptions & { readonly until?: number }): Promise<storepb.ScanResponse>;
   /**
    * Those of the revisions that are still kept, in the given order. Values are as stored, and may be encrypted. With
@@ -30,7 +30,7 @@ export interface StoreHistory {
    * `store.compacted` if the archive does not have the revision either, or if there is no archive.
    */
   range?(from: Uint8Array, end: Uint8Array, options: StoreRangeOptions): Promise<StoreRange>;
-  /** How far back one member's history reaches; undefined if its release does not say. */
+  /** How far back one member's history reaches; undefined if the store is etcd. */
   status?(): Promise<storepb.HistoryStatusResponse | undefined>;
   /** Makes every member overwrite the earlier values of these keys. Resolves with the revision of the last erasure. */
   erase(erasures: readonly KeyErasure[], cause: WriteCause): Promise<number>;

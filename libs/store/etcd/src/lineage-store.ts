@@ -9,7 +9,7 @@ const key = utf8("lineage");
 export class LineageStore {
   readonly #tables: Tables;
   #lineage: storepb.Lineage;
-  /** The IDs that `set` has replaced. They are not stored, so members of earlier releases keep the same rows. */
+  /** The IDs that `set` has replaced. They are not stored. */
   readonly formerIds: string[] = [];
 
   constructor(tables: Tables) {

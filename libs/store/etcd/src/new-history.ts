@@ -50,7 +50,7 @@ export interface RecoveryClock {
 
 /** The store that a new history continues. */
 export interface ParentStore {
-  /** Undefined for etcd, and for releases before 0.6. */
+  /** Undefined for a snapshot that names no lineage, such as one of etcd. */
   readonly lineage: storepb.Lineage | undefined;
   /** Its position and counters, as far as they were loaded. */
   readonly meta: storepb.MetaRow;

@@ -113,7 +113,7 @@ test("a file with the same name and checksums, but other bytes, is not reused", 
   expect(receiver.range({ key: key("k0") }).values[0]).toMatch(/^sender/);
 });
 
-test("no file is reused by its name alone, as release 0.7.0 would as sender and as receiver", async () => {
+test("no file is reused by its name alone", async () => {
   const sender = await filled();
   const receiver = new Harness();
   const whole = joined(copyOf(sender, receiver));

@@ -354,7 +354,7 @@ describe("on a shared bus", () => {
     return other;
   }
 
-  /** Makes a store behave as release 0.6 did. */
+  /** Makes a store write a stream that names no lineage. */
   function withoutLineage(store: World): World {
     delete store.source.lineage;
     store.repair.lineage = () => Promise.resolve("");
@@ -391,7 +391,7 @@ describe("on a shared bus", () => {
   test.each([
     ["with the same cluster ID", () => neighbour()],
     ["with another cluster ID", () => Object.assign(neighbour(), { clusterId: "00000000000000bb" })],
-    ["of an earlier release", () => withoutLineage(neighbour())],
+    ["without a lineage", () => withoutLineage(neighbour())],
     ["whose backup this one was restored from", () => neighbour({ id: "parent", ancestors: [] })],
   ])("the stream of a store %s is replaced only when that store is gone", async (_what, create) => {
     world.lineage.ancestors = ["parent"];

@@ -314,7 +314,7 @@ export class Capture {
     }
   }
 
-  /** A stream of release 0.6 or earlier names no lineage, so only its last message can show that it is ours. */
+  /** If a stream names no lineage, only its last message can show that it is ours. */
   #ownerOf(stream: StreamIdentity): "us" | "other" | "unknown" {
     if (stream.clusterId !== this.#source.clusterId) return "other";
     if (creatorOf(stream) === this.#source.lineage?.().id) return "us";

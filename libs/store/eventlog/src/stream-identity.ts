@@ -5,8 +5,7 @@ export interface StreamIdentity {
   /** 16 lower-case hex digits. */
   readonly clusterId: string;
   /**
-   * `<raft term>.<counter>@<lineage ID>`, unique because a term has one leader. Releases up to 0.6 write no lineage, and
-   * would replace a stream whose description had another field.
+   * `<raft term>.<counter>@<lineage ID>`, unique because a term has one leader. An older stream has no lineage.
    */
   readonly generation: string;
   /** Sequence s holds revision base + s. */

@@ -1,7 +1,6 @@
 // A replica is a learner that stays one, and serves clients. It is marked by the first three bytes of its member ID.
 //
-// A field of the membership would not do. An earlier release drops unknown fields when it compacts its log or sends a
-// snapshot, and members would then disagree about who is a replica. Every release keeps the ID, and etcd's API shows it.
+// Unlike a field of the membership, the ID is in every stored log and snapshot as it is, and etcd's API shows it.
 import type { Member, MemberId } from "./member.ts";
 
 /** "rep" in ASCII. */

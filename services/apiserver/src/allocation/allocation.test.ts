@@ -1,5 +1,4 @@
-// Tests allocation from ServiceCIDRs, IPAddress objects and their repair, also next to an API server of an earlier
-// release, which knows only the reservation keys.
+// Tests allocation from ServiceCIDRs, IPAddress objects and their repair, also in data that has only the reservation keys.
 import { utf8 } from "@keelson/base";
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import { beforeEach, expect, test } from "vitest";
@@ -78,7 +77,7 @@ test("an IPAddress lasts as long as its Service, and a user's own blocks the add
   expect(await createService("a", "10.96.0.2")).toBe("10.96.0.2");
 });
 
-test("an earlier release's reservations are respected, and the addresses that it frees are reused", async () => {
+test("a reservation without an IPAddress is respected, and an IPAddress without its Service is reused", async () => {
   await api.server.store.create(reservation("10.96.0.2"), utf8('{"owner":"old","metadata":{}}'));
   expect(await createService("a", "10.96.0.2")).toBe(422);
   expect(await parentOf("10.96.0.2")).toBeUndefined();

@@ -1,6 +1,6 @@
 // The IPAddress objects of cluster IPs. Each allocated address has one that names its Service, and an IPAddress that a
 // user creates keeps its address from being allocated. Mutual exclusion between API servers rests on the reservation
-// keys instead (reservations.ts), because earlier releases know only those.
+// keys instead (reservations.ts), which cover node ports too.
 import { canonicalAddress, childAt, formatTime, ipFamily, type KubeObject, stringAt, stringsAt } from "@keelson/api";
 import { uuid } from "../ids.ts";
 import type { SystemWriteParts } from "../storage/system-writes.ts";

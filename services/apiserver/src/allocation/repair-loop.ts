@@ -1,5 +1,5 @@
-// Keeps reservations and IPAddress objects in line with the stored Services. Unused ones are left behind by API servers up
-// to 0.6.0, which reserve before they store. Missing ones are normal after an upgrade, after a move from upstream's API
+// Keeps reservations and IPAddress objects in line with the stored Services. Unused ones are left by a write that
+// releases too many at once, and in older data. Missing ones are normal after an upgrade, after a move from upstream's API
 // server, and when a user deletes an IPAddress. Several servers may repair at once.
 import { ipFamily, type KubeObject } from "@keelson/api";
 import { AppError, emptyBytes, messageOf, text } from "@keelson/base";

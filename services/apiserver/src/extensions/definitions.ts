@@ -170,7 +170,7 @@ async function cleanUp(parts: CrdControllerParts, definition: CustomResourceDefi
   if (kind !== undefined && !(await deleteObjects(parts, definition, kind))) return false;
   return modify(parts, definition, (stored, transaction) => {
     if (!isGoing(stored)) return { kind: "keep" };
-    // There must be no object at all. An API server of an earlier release can still create one.
+    // There must be no object at all.
     if (kind !== undefined) transaction.requireNoneCreated(`${kind.keyPrefix}/`, 0);
     const object = finishedCleanup(stored, formatTime(parts.world.clock.wallMs()));
     return (object.metadata.finalizers ?? []).length === 0 ? { kind: "remove" } : { kind: "write", object };

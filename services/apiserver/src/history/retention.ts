@@ -5,7 +5,7 @@ import { historyClientOf } from "./past-store.ts";
 
 export async function readRetention(history: History, store: EtcdClient, recording?: RecordingStatus): Promise<object> {
   const status = await historyClientOf(store).status?.();
-  // A store of an earlier release says how far it reaches only in a scan.
+  // etcd has no status, and the scan then fails with an error that says so.
   const retention = retentionOf(status, status === undefined ? await history.catchUp() : history.index);
   if (recording === undefined) return retention;
   const { start } = recording;

@@ -158,14 +158,14 @@ describe("a plan names what it destroys", () => {
   });
 });
 
-it.each(["this release", "0.5.0"])(
-  "a plan of %s gives a rescued volume its policy back only once it is Bound",
-  async (release) => {
+it.each(["after", "in"])(
+  "a rescued volume gets its policy back only once it is Bound, if the plan sets it %s the step",
+  async (place) => {
     await bind("db");
     const plan = await planOf(await write("DELETE", `${claims}/db`));
     expect(plan).toMatchObject({ conflicts: [], destroys: [], notes: [] });
     const steps = plan.steps.map((step) => {
-      if (release !== "0.5.0" || step.action !== "update" || step.reclaimPolicy === undefined) return step;
+      if (place === "after" || step.action !== "update" || step.reclaimPolicy === undefined) return step;
       const { reclaimPolicy, edits, ...rest } = step;
       const policyPath = ["spec", "persistentVolumeReclaimPolicy"];
       return {

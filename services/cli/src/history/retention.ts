@@ -11,7 +11,7 @@ import { printable } from "./output.ts";
 /** The status is needed most when the API server does not answer. */
 const timeoutMs = 1_500;
 
-/** Undefined if the cluster does not say: it is down, of an earlier release, or the user may not ask. */
+/** Undefined if the cluster does not say: it is down, runs on etcd, or the user may not ask. */
 export async function readRetention(kubeconfigs: readonly string[]): Promise<Retention | undefined> {
   let api: ApiTransport | undefined;
   try {

@@ -207,7 +207,7 @@ test("fsGroup is applied for the first pod, and not under a pod that runs", asyn
   expect(node.events).toEqual([
     "AlreadyMountedVolume: The requested fsGroup is 8, but the volume pv has GID 7. The volume may not be shareable.",
   ]);
-  // A kubelet up to 0.5 made no such mounts.
+  // The pod was started without such a mount.
   await new Mounts(node.machine).clear(root);
   node.start().adopt(first);
   await node.clock.advance(1_000);

@@ -22,7 +22,7 @@ type VolumeOptions = {
   readonly node?: string;
   readonly policy?: string;
   readonly isKept?: boolean;
-  /** Releases up to 0.5 made `hostPath` volumes. */
+  /** Older volumes are of type `hostPath`. */
   readonly type?: "local" | "hostPath";
 };
 

@@ -1,11 +1,8 @@
 // Gives the store its random ID, after its first start, a restore, or an upgrade from a release that had none. Two members
 // may both propose one; every member then keeps the later.
 //
-// Release 0.5 ignores such a proposal, so members can come to differ:
-//   1. Member A is upgraded and draws an ID. Then it is rolled back, and keeps that row.
-//   2. The others are upgraded and draw another ID, which A ignores.
-//   3. A is upgraded again. It has an ID, so it draws none.
-// Therefore each member compares its ID with those of all others once after its start.
+// In older data the members' IDs can differ: a member may have ignored the proposal while it was rolled back to a release
+// without IDs, and kept its own. Therefore each member compares its ID with those of all others once after its start.
 import { must, nextBackoffMs, toHex } from "@keelson/base";
 import { RpcError, type RpcRegistration, rpcStatus, unary } from "@keelson/ports";
 import type { PeerChannels } from "@keelson/replication";

@@ -6,7 +6,7 @@ import { runSeed } from "./run-seed.ts";
 
 const product = await loadProduct(join(import.meta.dirname, "../../../.."));
 
-// The low seeds show most of the faults of release 0.5.0, and the high ones found faults later. The last needs the archive.
+// The low seeds and the high ones have each found faults. The last needs the archive.
 test.each([
   2, 8, 12, 17, 23, 35, 53, 100_279, 101_216, 101_232, 200_270, 38_323_525, 38_324_586, 89_835_200, 89_835_982,
   317_265_955, 317_266_318, 352_594_847, 372_033_031, 693_307_401,

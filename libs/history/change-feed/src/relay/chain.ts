@@ -36,7 +36,7 @@ export class Chain {
   /** Rejects like the stream's methods. */
   static async open(start: ChainStart): Promise<Chain> {
     const chain = new Chain(start);
-    // Releases up to 0.7.0 did not name the reset's ID.
+    // A legacy message does not name the reset's ID.
     if (start.last !== undefined && start.last.resetId === undefined) {
       const reset = await chain.storedReset();
       if (reset?.sequence === chain.resetSequence) chain.resetId = reset.id;

@@ -61,7 +61,7 @@ export function lineBytesMax({ head, subject }: Content, prefix: string, payload
   return payloadBytesMax - envelopeBytesMax - namesBytes;
 }
 
-/** A message that a relay has stored. Those of releases up to 0.7.0 have no `previous` and no `resetId`. */
+/** A message that a relay has stored. A stream may still hold legacy messages, which have no `previous` and no `resetId`. */
 export type StoredMessage = Pick<Links, "sequence" | "id" | "resetSequence"> & {
   readonly previous: string | undefined;
   readonly resetId: string | undefined;
@@ -90,7 +90,7 @@ export function parseMessage(payload: Uint8Array): StoredMessage {
   return { sequence, id, previous, resetSequence, resetId, line, head, position };
 }
 
-/** Whether nothing is missing between two messages. Of an earlier release's message, only the sequence tells. */
+/** Whether nothing is missing between two messages. For a legacy message, only the sequence tells. */
 export function isSuccessor(message: StoredMessage, before: StoredMessage): boolean {
   return message.previous === undefined ? message.sequence === before.sequence + 1 : message.previous === before.id;
 }

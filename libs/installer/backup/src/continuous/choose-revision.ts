@@ -147,7 +147,7 @@ function lastWrittenBy(timeMs: number, timeline: Timeline): number {
   return lastTimeOf(filesOf(timeline).filter((file) => file.timeMs <= timeMs));
 }
 
-/** Whether `head` was restored from the store of `earlier`, which has no other timeline. One of 0.5 is presumed to be. */
+/** Whether `head` was restored from the store of `earlier`, which has no other timeline. A legacy timeline is presumed to be. */
 function isPastOf(head: KnownTimeline, earlier: KnownTimeline, all: readonly KnownTimeline[]): boolean {
   if (earlier.record === undefined) return true;
   const id = storeIdOf(earlier);

@@ -109,7 +109,7 @@ async function placeIn(reader: TimelineReader, period: Period, timeMs: number): 
   const start = Math.max(period.first, lastRevisionOf(files.filter((file) => file.timeMs <= timeMs)));
   if (start === 0) return { revisions: [] };
   const placement = await scanFrom(reader, { start, last: period.last }, timeMs);
-  // 0.5 recorded no jumps, nor does a shipper notice one between its own clock and another's.
+  // Legacy files record no jumps, nor does a shipper notice one between its own clock and another's.
   const later = files.find((file) => isSegment(file) && file.last <= start && file.timeMs > timeMs + clockJumpMs);
   if (later === undefined) return placement;
   const doubt = `the clock went back after revision ${later.last}, which has the time ${new Date(later.timeMs).toISOString()}`;

@@ -80,7 +80,9 @@ export class ContinuousBackup {
     if (state === "standby") return "another control plane ships and checks it";
     if (state === "starting" || checked === undefined) return "not checked yet";
     const ago = formatDuration(1000 * Math.floor((this.#options.clock.monoMs() - checked.atMs) / 1000));
-    const proof = checked.isProved ? "intact and of one past" : "intact, but partly of 0.5, which left no proof";
+    const proof = checked.isProved
+      ? "intact and of one past"
+      : "intact, but some files have no hashes that prove one past";
     return `checked ${ago} ago: the base at revision ${checked.from} and the changes up to ${checked.to} are ${proof}`;
   }
 

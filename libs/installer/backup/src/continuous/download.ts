@@ -10,7 +10,7 @@ import type { Spool } from "./spool.ts";
 import { cannotRestore, type TimelineReader, withoutRemedy } from "./timeline-reader.ts";
 import { filesOf, lastOfEachWriter, lastRevisionOf, reachFrom, segmentsWith } from "./timelines.ts";
 
-/** The header is undefined for a base of 0.5. */
+/** The header is undefined for a legacy base. */
 export type ReadBase = { readonly listed: ListedFile; readonly header: Meta | undefined };
 
 /** A file, and the state hash that it has at some revision. */
@@ -22,7 +22,7 @@ export class Download {
   readonly warnings: string[] = [];
   /** The meta files that the segments after the base name, each with its `contentId` if they state it. */
   readonly namedMetas = new Map<string, string | undefined>();
-  /** False once the base or a segment after it is of 0.5. */
+  /** False once the base or a segment after it is a legacy file. */
   isProved = true;
   readonly #reader: TimelineReader;
   /** The timeline's, for messages. */

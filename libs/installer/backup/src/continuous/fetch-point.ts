@@ -41,7 +41,7 @@ export type RestorePoint = {
   readonly tag: string | undefined;
   /** The labels of the location's timelines, by their stores' cluster IDs. */
   readonly timelinesByStore: ReadonlyMap<string, string>;
-  /** False if hashes do not tie the revision to the base, because some files are of 0.5. */
+  /** False if hashes do not tie the revision to the base, because some are legacy files. */
   readonly isProved: boolean;
   /** Those after `after`, up to `revision`. */
   revisions(after: number): AsyncIterable<readonly ArchivedRevision[]>;
@@ -126,7 +126,7 @@ export async function fetchPoint(
 }
 
 const unprovedText =
-  "not proved: release 0.5 wrote some of these files, without the hashes which show that the base and the changes are of one past of the store";
+  "not proved: some of these files lack the hashes which show that the base and the changes are of one past of the store";
 
 export function strayFile(repository: Repository, listed: ListedFile): AppError {
   const text = `${repository.locate(listed)} is foreign: it is of the store ${listed.store}, which has no base here`;

@@ -7,7 +7,7 @@ import { type BackupManifest, checkManifest, isRecord } from "../manifest.ts";
 /** A segment of `@keelson/archive` with the revisions from `first` to `last`. */
 export type PartHeader = { readonly first: number; readonly last: number; readonly bytes: number };
 
-/** What ties a segment to the one before it. Segments of 0.5 have none. */
+/** What ties a segment to the one before it. Legacy segments have none. */
 export type SegmentProof = {
   /** The state hash before the first revision, and then that of each revision; 0 where the store no longer had it. */
   readonly hashes: readonly number[];
@@ -37,7 +37,10 @@ export type Progress = { readonly revision: number; readonly sequence: number };
 /** The shipper's wall clock went from `fromMs` to `toMs` when the store was at `revision`; 0: before the timeline. */
 export type ClockJump = { readonly revision: number; readonly fromMs: number; readonly toMs: number };
 
-/** What a timeline says about itself. Each meta file and base repeats it, except those of 0.5. */
+/**
+ * What a timeline says about itself. Each meta file and base repeats it, except legacy ones: an older location may hold
+ * files without records and proofs.
+ */
 export type TimelineRecord = {
   /** The store's random ID; empty if its release had none. */
   readonly storeId: string;
@@ -106,7 +109,7 @@ export function segmentHeaderOf(fields: Fields, range: Omit<PartHeader, "bytes">
   return { stateHash, leases, meta, parts, proof };
 }
 
-/** A base has the header of a meta file, so that it needs no other file. Undefined for a base of 0.5. */
+/** A base has the header of a meta file, so that it needs no other file. Undefined for a legacy base. */
 export function baseMetaOf(fields: Fields, name: string): Meta | undefined {
   return fields["record"] === undefined ? undefined : metaOf(fields, name);
 }

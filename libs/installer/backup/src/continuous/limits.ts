@@ -73,7 +73,7 @@ export const sampledSecretsMax = 100;
 /** Keys that stay derived. All files of a location normally share one. */
 export const keysMax = 16;
 export const cachedMetasMax = 512;
-/** In a rolling upgrade, a timeline's record may lie behind this many meta files of 0.5. */
+/** A timeline's record may lie behind this many legacy meta files. */
 export const recordSearchMax = 8;
 /** The newest meta file may be a stray one of another cluster. */
 export const passphraseTriesMax = 3;

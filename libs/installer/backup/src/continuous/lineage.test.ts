@@ -34,7 +34,7 @@ async function pass(days: number, cluster: TestCluster, machine: Machine): Promi
   }
 }
 
-/** Makes a shipper write the files of release 0.5, which have no IDs, runs or proofs. */
+/** Makes a shipper write legacy files, which have no IDs, runs or proofs. */
 function asEarlierRelease({ store, location }: TestCluster): { log: StoreLog; repository: Repository } {
   const log = store.member("a");
   const repository = repositoryAt(location);
@@ -286,12 +286,12 @@ test("a segment of another past is not replayed, even under the right name", asy
   await expect(restore(cluster.location)).rejects.toThrow("are of different pasts");
 });
 
-test("what 0.5 has shipped is restored as not proved, and its timeline goes on", async () => {
+test("legacy files are restored as not proved, and their timeline goes on", async () => {
   const cluster = new TestCluster();
   await cluster.work(3, await cluster.started("a", asEarlierRelease(cluster)));
   expect(await restore(cluster.location)).toMatchObject({
     state: presentOf(cluster),
-    warnings: [expect.stringMatching(/^not proved: release 0.5/)],
+    warnings: [expect.stringMatching(/^not proved: some of these files lack the hashes/)],
   });
   await pass(1, cluster, await cluster.started("b"));
   expect(await restore(cluster.location)).toMatchObject({ state: presentOf(cluster), warnings: [] });

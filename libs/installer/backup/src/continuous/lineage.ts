@@ -1,5 +1,5 @@
 // How the timelines of a location are related: whose each is, and which one succeeds which. It rests on what shippers
-// recorded, and on no clock, except between timelines of 0.5, which recorded nothing.
+// recorded, and on no clock, except between legacy timelines, which have no record.
 import type { Meta, Progress, TimelineRecord } from "./headers.ts";
 import { recordSearchMax } from "./limits.ts";
 import { type ListedFile, timelineKey } from "./names.ts";
@@ -12,7 +12,7 @@ export type ListedMeta = Meta & { readonly listed: ListedFile };
 export type KnownTimeline = Timeline & {
   /** Undefined if no meta file and no base can be read. */
   readonly newest: ListedMeta | undefined;
-  /** Undefined if only 0.5 has written to it. */
+  /** Undefined if it has only legacy files. */
   readonly record: TimelineRecord | undefined;
   /** The number of its last meta files that cannot be read. Each may be newer than `record`. */
   readonly unreadableMetas: number;
@@ -59,7 +59,7 @@ export function newestMeta(metas: readonly ListedMeta[]): ListedMeta | undefined
   return metas.reduce<ListedMeta | undefined>((a, b) => (a !== undefined && order(a, b) > 0 ? a : b), undefined);
 }
 
-/** The ID of a timeline's store, as a store that is restored from it records it. For 0.5 it is the cluster ID. */
+/** The ID of a timeline's store, as a store that is restored from it records it. For a legacy timeline it is the cluster ID. */
 export function storeIdOf({ record, store }: KnownTimeline): string {
   return record === undefined || record.storeId === "" ? store : record.storeId;
 }
@@ -71,7 +71,7 @@ export function progressOf(timeline: KnownTimeline): Progress {
 }
 
 /**
- * The timelines that `timeline` succeeds, by `timelineKey`. For one of 0.5 they are presumed: those that ended before it
+ * The timelines that `timeline` succeeds, by `timelineKey`. For a legacy one they are presumed: those that ended before it
  * began, in time and in revisions, as after a restore.
  */
 export function replacedBy(timeline: KnownTimeline, all: readonly KnownTimeline[]): TimelineRecord["replaces"] {

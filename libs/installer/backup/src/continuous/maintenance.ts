@@ -168,7 +168,7 @@ export class Maintenance {
     // A base from the future must not put off the next one, nor may shippers whose clocks differ take turns.
     const isOld = bases.every(({ timeMs }) => Math.abs(clock.wallMs() - timeMs) >= baseEveryMs);
     if (isOld || position.revision - newest.last >= baseEveryRevisions) return true;
-    // After an upgrade from 0.5, restores are proved from the first base that this release takes.
+    // In a timeline with legacy files, restores are proved only from the next base on.
     const canProve = position.runIds.length > 0;
     return canProve && (await repository.cachedMeta(newest).catch(unlessAbsent)) === undefined;
   }

@@ -77,7 +77,7 @@ class MergedSegment {
     this.#hasProof = first.proof !== undefined;
   }
 
-  /** A segment of 0.5 must not gain a proof by being merged, nor take that of the others. */
+  /** A legacy segment must not gain a proof by being merged, nor take that of the others. */
   goesOnWith(segment: ReadSegment): boolean {
     const shared = Math.min(this.last, segment.listed.last);
     const ownHash = this.#hashes[shared - this.#first.first + 1] ?? 0;

@@ -122,7 +122,7 @@ export class Repository {
   }
 
   /**
-   * The header of a meta file or a base, without reading the base's snapshot; undefined for a base of 0.5. Files never
+   * The header of a meta file or a base, without reading the base's snapshot; undefined for a legacy base. Files never
    * change, so it is read only once.
    */
   async cachedMeta(listed: ListedFile): Promise<Meta | undefined> {
@@ -142,7 +142,7 @@ export class Repository {
 
   /**
    * `onSnapshot` gets the etcd snapshot piece by piece. The pieces are valid only if this resolves, with the base's header
-   * unless it is of 0.5.
+   * unless it is a legacy base.
    */
   readBase(listed: ListedFile, onSnapshot?: (bytes: Uint8Array) => Promise<void>): Promise<Meta | undefined> {
     return this.#readBase(listed, this.storage.read(listed.file), onSnapshot);

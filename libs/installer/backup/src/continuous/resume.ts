@@ -120,7 +120,7 @@ function isBehind(later: KnownTimeline, earlier: KnownTimeline): boolean {
   return later.timeline > earlier.timeline && progressOf(later).revision < end;
 }
 
-/** Where the store or the timeline has no ID, as in 0.5, the cluster ID must do, unless a hash speaks against it. */
+/** Where the store or the timeline has no ID, the cluster ID must do, unless a hash speaks against it. */
 function mayBeOwn({ record }: KnownTimeline, past: Continuity["past"], lineage: storepb.Lineage | undefined): boolean {
   const storeId = record?.storeId ?? "";
   if (past === "forked") return true;

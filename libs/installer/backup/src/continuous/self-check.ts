@@ -26,7 +26,7 @@ export type CheckResult = {
   /** The revision of the base, and the last that the segments after it lead to. */
   readonly from: number;
   readonly to: number;
-  /** False if one of the files is of 0.5. */
+  /** False if one of the files is a legacy file, without a proof. */
   readonly isProved: boolean;
   readonly problems: readonly string[];
   /** Monotonic. */

@@ -8,7 +8,7 @@ import { type CaFiles, certificatesIn, createCa, type FindNextCa, fingerprintOf,
 import { refused } from "./api-access.ts";
 import { open, seal } from "./sealed.ts";
 
-/** These names are stored, and machines of earlier releases use them too. */
+/** These names are stored, so they cannot change. */
 const stored = { dataKey: "heir", label: "keelson.dev/heir-of", prefix: "keelson-heir-of", keyInfo: "keelson heir" };
 const namespace = "kube-system";
 

@@ -22,7 +22,7 @@ export type DiscoveryMessage = {
   readonly machine: Peer;
   /** The sender is a store-only machine that may run. */
   readonly storeOnly?: boolean;
-  /** The sender has a store member, and has heard of a newer generation. Releases up to 0.4.0 neither send nor read it. */
+  /** The sender has a store member, and has heard of a newer generation. */
   readonly superseded?: boolean;
   /** A control plane that may run sends its own generation. Any other machine sends the newest that it has seen. */
   readonly generation?: GenerationRecord | undefined;

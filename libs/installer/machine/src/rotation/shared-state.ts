@@ -91,7 +91,7 @@ export type OwnState = {
   readonly id: string;
   readonly completed?: RotationPhase;
   readonly envelopeKeys?: EnvelopeKeys;
-  /** Absent in a rotation that release 0.5 or earlier began, whose envelopes have no approval in the store. */
+  /** Absent in an older state file, whose envelopes have no approval in the store. */
   readonly needsApproval?: boolean;
 };
 

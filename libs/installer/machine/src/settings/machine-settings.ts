@@ -6,7 +6,7 @@ import { type MachineSettings, withoutRemovedFlags } from "@keelson/lifecycle";
 
 export type { ClusterSettings, ExtraArgs, MachineRole, MachineSettings } from "@keelson/lifecycle";
 
-/** Releases before 0.7 reject this format. They would run a standby as a control plane, and give it a vote. */
+/** A standby has a format of its own, so that a program without standbys cannot run it as a control plane with a vote. */
 const standbyFormat = 2;
 
 /** Undefined on a machine that is in no cluster. */

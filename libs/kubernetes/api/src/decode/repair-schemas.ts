@@ -1,4 +1,4 @@
-// Releases up to 0.2 stored the schemas below `items` and `additionalProperties` of a CRD unchecked. A field of the wrong
+// In a stored CRD, the schemas below `items` and `additionalProperties` may never have been checked. A field of the wrong
 // type there, such as `required: true`, is dropped when the CRD is read, so that it is still served and can be updated.
 import { isJsonObject, type JsonObject } from "../object/json.ts";
 import { conform } from "./conform.ts";

@@ -28,7 +28,7 @@ export type ApiClientOptions = {
   readonly http: HttpClient;
   readonly clock: Clock;
   readonly config: ClientConfig;
-  /** Program name and version, e.g. `keelson-scheduler/0.1.0`. */
+  /** Program name and version, e.g. `keelson-scheduler/0.8.0`. */
   readonly userAgent: string;
   /** Index of the server to try first, modulo the number of servers; spreads clients across them. Default 0. */
   readonly preferredServer?: number | undefined;

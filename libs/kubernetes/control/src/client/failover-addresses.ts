@@ -7,7 +7,7 @@ import { type Entry, type KubeconfigFile, setting } from "./kubeconfig-files.ts"
 /** The extension of a cluster entry that names, in `cluster`, the entry of which it is another address. */
 const extensionName = "keelson.io/address-of";
 
-/** Releases up to 0.5 wrote no extension. They called the first entry one of these, and the others NAME-2, NAME-3 … */
+/** Older kubeconfig files lack the extension. Their first entry has one of these names, and the others are NAME-2, NAME-3 … */
 const unmarkedNames: ReadonlySet<string> = new Set(["keelson", "default-cluster"]);
 
 const connectionFields = [

@@ -150,7 +150,7 @@ function planScale(reconcile: Reconcile, target: Target): Plan {
 
 /** A target that a person scaled to zero is paused, and one that the autoscaler scaled to zero can be woken. */
 function hasScaledToZero({ autoscaler: { status }, spec, conditions }: Reconcile): boolean {
-  // Releases before 0.8 scaled to zero without setting the condition.
+  // A stored autoscaler may have scaled to zero without setting the condition.
   return conditions.holds("ScaledToZero") ?? (spec.minReplicas === 0 && status?.lastScaleTime !== undefined);
 }
 

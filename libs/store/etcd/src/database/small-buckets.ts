@@ -64,7 +64,7 @@ export function withOrigin(small: SmallBuckets, origin: storepb.SnapshotOrigin):
   return new Map(small).set(bucketNames.meta, sorted(meta));
 }
 
-/** Undefined in a snapshot of etcd, or of a release before 0.6. */
+/** Undefined in a snapshot of etcd, and in an older one of Keelson. */
 export function originOf(small: SmallBuckets): storepb.SnapshotOrigin | undefined {
   const value = valueOf(small.get(bucketNames.meta), metaKeys.origin);
   return value === undefined ? undefined : storepb.SnapshotOrigin.decode(value);

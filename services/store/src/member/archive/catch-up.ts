@@ -88,7 +88,7 @@ export class CatchUp {
       return list === undefined ? [] : [{ peer, list }];
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
-      // It has no archive, or runs an earlier release.
+      // It has no archive.
       return error.status === rpcStatus.unimplemented ? [{ peer, list: SegmentList.decode(new Uint8Array(0)) }] : [];
     } finally {
       channel?.close();

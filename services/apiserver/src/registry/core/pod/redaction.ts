@@ -12,7 +12,7 @@ export type Redaction = (object: CachedObject) => CachedObject;
 /** Undefined for a reader that sees whole objects. */
 export function redactionFor({ user, info }: RequestContext): Redaction | undefined {
   if (isPodNetwork(user)) return redact;
-  // Workers of earlier releases run their pod network with the kubelet's credential.
+  // A stored binding can give kubelets the pod network's role. They still see only their own pods whole.
   const node = nodeNameOf(user);
   if (node === undefined || info.nodeName === node) return undefined;
   return (pod) => (stringAt(pod.object, "spec", "nodeName") === node ? pod : redact(pod));
