@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { type WorkloadName, workloadNames } from "@keelson/operator-chaos";
+import { workloadNames } from "@keelson/operator-chaos";
 import { bundledEnvironment } from "../runners/suite/bundled-programs.ts";
 import { runClientGo } from "./client-go.ts";
 import { type Programs, programsIn } from "./control-plane.ts";

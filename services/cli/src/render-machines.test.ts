@@ -30,7 +30,7 @@ test("one row per machine, the quorum, then the warnings", () => {
     "NAME  ROLE           ADDRESS   VERSION  NODE   STORE   PROCESSES",
     "cp-1  control-plane  10.0.0.1  0.1.0    Ready  leader  not ready: dns",
     "cp-3  control-plane  10.0.0.1  0.1.0    Ready  -       not reporting: the machine does not answer",
-    "w     worker         10.0.0.1  -        Ready  -       no report: an earlier release, or just starting",
+    "w     worker         10.0.0.1  -        Ready  -       no report: just starting, or not a Keelson machine",
     "",
     "store: has quorum (2 of 3 needed), 2 up; leader cp-1; down: cp-3; tolerates no further failure",
     String.raw`warning: cp-1: \u001b[2J\u000afake\u009b\u202e`,
