@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "@keelson/base";
 import type { Query } from "@keelson/control";
+import type { Change } from "@keelson/history";
 import { applyUndo, lossId, type Remark, type UndoPlan, type UndoSession } from "@keelson/undo";
 import { describeCluster } from "../../history/cluster-name.ts";
 import { requireConfirmation } from "../../history/confirm.ts";
