@@ -9,6 +9,12 @@ import { unpack } from "./recorded-clusters.ts";
 
 const archives = globSync("release-*/history.tar.gz", { cwd: join(import.meta.dirname, "../compat") });
 
+/** The first start stores each Secret again, encrypted. That is an update after those that were recorded. */
+function withoutEncryption(values: readonly unknown[], recorded: readonly unknown[]): readonly unknown[] {
+  const isOfSecret = (value: unknown): boolean => JSON.stringify(value).includes('"resource":"secrets"');
+  return values.filter((value, index) => index < recorded.length || !isOfSecret(value));
+}
+
 describe.each(archives)("%s", (archive) => {
   let directory: string;
   let readings: Readings;
@@ -26,7 +32,7 @@ describe.each(archives)("%s", (archive) => {
     const { code, out, err } = await keelson(...wordsOf(command, directory));
     expect(code, `${command}: ${err}`).toBe(0);
     expect(printed, command).not.toEqual([]);
-    expect(jsonValuesOf(out), command).toMatchObject(printed);
+    expect(withoutEncryption(jsonValuesOf(out), printed), command).toMatchObject(printed);
   }
 
   test("the export, the recording and both backups have the same changes", async () => {
@@ -40,7 +46,8 @@ describe.each(archives)("%s", (archive) => {
       await cluster.kubectl("-n", "shop", "label", "widget/one", "--overwrite", "colour=blue");
       const { command, printed } = readings.ofRelay;
       const next = { type: "io.keelson.feed.update" };
-      expect(await followUntil(cliMain, command, '"colour":"blue"')).toMatchObject([...printed, next]);
+      const followed = await followUntil(cliMain, command, '"colour":"blue"');
+      expect(withoutEncryption(followed, printed)).toMatchObject([...printed, next]);
     } finally {
       await cluster.down();
     }

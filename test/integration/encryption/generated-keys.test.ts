@@ -16,6 +16,7 @@ import {
   requestRotation,
   unfinishedEncryption,
 } from "@keelson/components/encryption";
+import { defaultHistory } from "@keelson/components/history";
 import type { ApiClient } from "@keelson/control";
 import { prefixRange } from "@keelson/etcd-client";
 import { createMemoryDisk, createVirtualClock } from "@keelson/sim";
@@ -63,7 +64,7 @@ async function start({ hasKey = true, own }: Options = {}) {
     writeFileSync(ownFile, configuration);
     await clock.advance(61_000);
   };
-  const cluster: EncryptedCluster = { name: "test", keyringFile, store };
+  const cluster: EncryptedCluster = { name: "test", keyringFile, history: defaultHistory, store };
   const activeKey = (): string => `aesgcm ${readKeyring(keyringFile).active}`;
   return { server, api, store, cluster, stored, create, replaceOwn, activeKey };
 }
@@ -96,6 +97,15 @@ test("a server that runs without keys gets its first, and no plain value stays i
   expect((await stored(before)).join()).not.toContain(password);
   expect(await unfinishedEncryption(cluster)).toBeUndefined();
   expect(await api.get(resources.secrets, "default/kept")).toMatchObject({ object: { data: { password } } });
+});
+
+test.each([0, 7 * 86_400_000])("earlier values stay where --history-secrets is %d ms", async (historySecretsMs) => {
+  const { api, store, cluster, stored, create, activeKey } = await start({ hasKey: false });
+  await create("kept");
+  const before = await store.revision();
+  const history = { ...defaultHistory, historySecretsMs };
+  expect(await advanceEncryption({ ...cluster, history }, { api })).toBe("done");
+  expect([await stored(), await stored(before)]).toEqual([[activeKey()], [expect.stringContaining(password)]]);
 });
 
 test("a rotation that is interrupted at any call ends with one new key, and the history stays readable", async () => {

@@ -8,6 +8,7 @@ import { askControl, layoutOf, type Supervisor } from "@keelson/supervisor";
 import { adminClient } from "./admin-client.ts";
 import { loadIdentity } from "./cluster-file.ts";
 import { keyringFileOf } from "./encryption.ts";
+import { historySettingsOf } from "./options.ts";
 import { storeClient } from "./store-client.ts";
 
 export type KeptEncrypted = { readonly warnings: () => readonly string[]; readonly stop: () => void };
@@ -53,7 +54,10 @@ export async function withLocalEncryption<T>(
   const api = adminClient(layout);
   const store = storeClient(options, layout);
   try {
-    return await use({ name: "the local cluster", keyringFile: keyringFileOf(layout), store }, api);
+    return await use(
+      { name: "the local cluster", keyringFile: keyringFileOf(layout), history: historySettingsOf(options), store },
+      api,
+    );
   } finally {
     store.close();
     api.close();

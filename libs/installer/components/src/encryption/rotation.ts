@@ -4,6 +4,7 @@ import { AppError, must, unreachable, utf8 } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import { type EtcdClient, prefixRange } from "@keelson/etcd-client";
 import { backupInventoriesPrefix, inventoryIn, removalOf, rolloutCopyName } from "@keelson/wire";
+import { defaultHistory, type HistorySettings } from "../history.ts";
 import { addToKeyringFile, type Keyring, readKeyring, withNewestKeyActive, withNewKey } from "./keyring.ts";
 import { describeUnfinished, type EncryptionFacts, holderOf, nextStep } from "./next-step.ts";
 import { type ProgressStore, readProgress, updateProgress } from "./progress.ts";
@@ -13,6 +14,7 @@ export type EncryptedCluster = {
   /** Of the machine, or of the local cluster. */
   readonly name: string;
   readonly keyringFile: string;
+  readonly history: HistorySettings;
   readonly store: ProgressStore & Pick<EtcdClient, "range" | "history">;
   /** Absent where all API servers read `keyringFile`. */
   readonly observe?: (keyring: Keyring) => Promise<Pick<EncryptionFacts, "holders" | "obstacle">>;
@@ -67,13 +69,14 @@ export async function advanceEncryption(
 }
 
 async function rewriteAndErase(
-  { store }: EncryptedCluster,
+  { store, history }: EncryptedCluster,
   keyring: Keyring,
   { api, erasureObstacle }: AdvanceOptions,
 ): Promise<"done" | "failed"> {
   const onPlainText = () => updateProgress(store, { hasPlainCopies: true });
   const { refusals, leavesPlainText } = await rewriteSecrets({ store, api, onPlainText }, keyring);
-  const erases = !leavesPlainText && (await readProgress(store)).hasPlainCopies === true;
+  const erases =
+    !leavesPlainText && !keepsSecretsLonger(history) && (await readProgress(store)).hasPlainCopies === true;
   const more = refusals.length > 1 ? ` (and ${refusals.length - 1} more)` : "";
   const failure = refusals.length > 0 ? `${refusals[0]}${more}` : erases ? await erasureObstacle?.() : undefined;
   if (failure !== undefined) {
@@ -91,6 +94,12 @@ async function rewriteAndErase(
   }
   await updateProgress(store, { rewrittenWith: keyring.active, hasPlainCopies: undefined, failure: undefined });
   return "done";
+}
+
+/** The owner has asked for more earlier values of Secrets than the default, so they stay until they expire or are forgotten. */
+function keepsSecretsLonger({ historyMs, historySecretsMs = 0 }: HistorySettings): boolean {
+  const limitMs = Math.min(historyMs || Infinity, historySecretsMs || Infinity);
+  return limitMs > defaultHistory.historySecretsMs;
 }
 
 /** Returns a line for `keelson status`, or undefined if nothing is unfinished. */

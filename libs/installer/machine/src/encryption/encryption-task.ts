@@ -95,7 +95,7 @@ class KeyFollower {
     if (await publishKeys(store, published, own)) return { againMs: 0 };
 
     const outcome = leads ? await this.#lead(store, published) : undefined;
-    const unfinished = await unfinishedEncryption(encryptedCluster(files, settings.name, store));
+    const unfinished = await unfinishedEncryption(encryptedCluster(files, settings, store));
     const isSettled = unfinished === undefined && (outcome ?? "done") === "done" && settings.operation === undefined;
     this.#settled = isSettled ? state : undefined;
     // The others usually follow within moments. A machine that is off, or has yet to be upgraded, can take days.
@@ -119,7 +119,7 @@ class KeyFollower {
     const { files, settings } = this.#context;
     const scanned = JSON.stringify(entries);
     const options = { rescans: scanned !== this.#scanned, erasureObstacle: () => awaitedBackup(files, settings) };
-    const cluster = encryptedCluster(files, settings.name, store);
+    const cluster = encryptedCluster(files, settings, store);
     const outcome = await withAdmin(files, (api) => advanceEncryption(cluster, { ...options, api }));
     if (outcome === "done") this.#scanned = scanned;
     return outcome;

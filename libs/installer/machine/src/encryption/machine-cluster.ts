@@ -5,6 +5,7 @@ import { type EncryptedCluster, type KeyHolder, keyringFileName } from "@keelson
 import type { ConnectedEtcdClient } from "@keelson/etcd-client";
 import { refused, withAdmin } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
+import type { MachineSettings } from "../settings/machine-settings.ts";
 import { decodeReport, reportAnnotation } from "../status/machine-report.ts";
 import { clusterLockKey } from "../store/cluster-lock.ts";
 import { rolloutKey } from "../store/rollout-keys.ts";
@@ -12,9 +13,14 @@ import { addressOf, memberIdText } from "../store/store-access.ts";
 import { readStoreMachines, storeOnlyMemberIds } from "../store/store-machines.ts";
 import { readPublishedKeys } from "./published-keys.ts";
 
-export function encryptedCluster(files: MachineFiles, name: string, store: ConnectedEtcdClient): EncryptedCluster {
+export function encryptedCluster(
+  files: MachineFiles,
+  { name, cluster }: MachineSettings,
+  store: ConnectedEtcdClient,
+): EncryptedCluster {
   return {
     name,
+    history: cluster,
     keyringFile: files.pki(keyringFileName),
     store,
     observe: async ({ active }) => {

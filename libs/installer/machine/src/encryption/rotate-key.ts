@@ -13,7 +13,8 @@ export async function withMachineEncryption<T>(
   files: MachineFiles,
   use: (cluster: EncryptedCluster) => Promise<T>,
 ): Promise<T> {
-  const { role, isStandby, name, address } = loadSettings(files.settings);
+  const settings = loadSettings(files.settings);
+  const { role, isStandby, address } = settings;
   if (role !== "control-plane" || isStandby === true)
     throw new AppError("machine.not-control-plane", "run this as root on a control plane");
   const access = storeAccess(files, [address]);
@@ -25,5 +26,5 @@ export async function withMachineEncryption<T>(
     const advice = `start it, or remove it with keelson leave ${machine}`;
     throw new AppError("machine.not-now", `${machine} is down, and must get a key before it is used: ${advice}`);
   }
-  return withStoreClient(access, (store) => use(encryptedCluster(files, name, store)));
+  return withStoreClient(access, (store) => use(encryptedCluster(files, settings, store)));
 }
