@@ -86,10 +86,11 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   "libs/kubernetes/control/src/on-node": {
     layer: 4,
     sameLayer: [
-      "@keelson/adapters/http",
-      "@keelson/adapters/nats",
+      "@keelson/adapters/event-bus",
+      "@keelson/adapters/http-client",
+      "@keelson/adapters/lifelines",
       "@keelson/adapters/node",
-      "@keelson/adapters/telemetry",
+      "@keelson/adapters/traced-http-client",
     ],
     libraries: [/^node:/],
   },

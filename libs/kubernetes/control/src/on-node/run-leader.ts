@@ -1,15 +1,10 @@
 // The entry point of leader-elected services.
+import { openEventBus } from "@keelson/adapters/event-bus";
+import { createNodeHttpClient } from "@keelson/adapters/http-client";
+import { createNodeLifelines } from "@keelson/adapters/lifelines";
+import { traceHttpClient } from "@keelson/adapters/traced-http-client";
 import { hostname } from "node:os";
-import { createNodeHttpClient } from "@keelson/adapters/http";
-import { openEventBus } from "@keelson/adapters/nats";
-import {
-  type BaseWorld,
-  createNodeLifelines,
-  createNodeSecrets,
-  type MainOptions,
-  runMain,
-} from "@keelson/adapters/node";
-import { traceHttpClient } from "@keelson/adapters/telemetry";
+import { type BaseWorld, createNodeSecrets, type MainOptions, runMain } from "@keelson/adapters/node";
 import { toHex } from "@keelson/base";
 import { followKubeconfig } from "../client/live-kubeconfig.ts";
 import type { LeaderConfig } from "../leadership/leader-flags.ts";

@@ -13,7 +13,6 @@ export { createNodeEntropy } from "./entropy.ts";
 export { interfaceAddresses } from "./interface-addresses.ts";
 export { LifelineFollowers, serveHealth } from "./health-server.ts";
 export { createNodeIcmpEcho } from "./icmp-echo.ts";
-export { createNodeLifelines } from "./lifelines.ts";
 export { createNodeNames } from "./names.ts";
 export { createNodeNetProbe } from "./net-probe.ts";
 export { createNodePrograms, createNodeTerminal } from "./programs.ts";

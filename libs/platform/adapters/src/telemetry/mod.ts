@@ -3,4 +3,3 @@ export { createLogger } from "./logger.ts";
 export { namingSources, type SourceLines } from "./source-lines.ts";
 export { createMetrics } from "./metrics.ts";
 export { createNodeTelemetry } from "./telemetry.ts";
-export { traceHttpClient } from "./traced-http-client.ts";
