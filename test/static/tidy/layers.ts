@@ -141,6 +141,8 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   // Certificates for its tests.
   "libs/platform/adapters/test": { layer: 6, libraries: [/^node:/, "@peculiar/x509", "reflect-metadata", "vitest"] },
   "libs/platform/sim": { layer: 4, libraries: ["tinyqueue"] },
+  // It decodes with Node's Buffer.
+  "libs/history/why/src/dump": { layer: 4 },
   // What `keelson up` and `keelson init` share. Like the adapters, they use Node directly.
   "libs/installer/supervisor": {
     layer: 4,

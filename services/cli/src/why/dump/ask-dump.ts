@@ -3,12 +3,10 @@ import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { AppError, documentText, lossyDocumentText, messageOf } from "@keelson/base";
 import { isMissingLog, logBytesMax, type LogRequest } from "@keelson/findings";
 import { type Dump, examineDump } from "@keelson/why";
+import { documentsIn, DumpObjects, dumpObjectsMax, logAt, logKey, splitLogs, stampedLines } from "@keelson/why/dump";
 import type { LogOptions, Question, Report } from "@keelson/why/examine";
-import { documentsIn, splitLogs } from "./documents.ts";
 import { type DumpFile, type DumpFiles, openDump, tooLarge } from "./files.ts";
 import * as limits from "./limits.ts";
-import { logAt, logKey, stampedLines } from "./logs.ts";
-import { DumpObjects } from "./objects.ts";
 
 /** Examines the dump at a path. Throws AppError `cli.dump`, or `history.bad-request` for a question that it cannot answer. */
 export async function askDump(
@@ -114,7 +112,7 @@ function normalized(given: Buffer): Buffer {
 
 /** Returns the part of a file that is read next, if there is room. V8 would end the process once its heap is full. */
 function withRoom<Part>(objects: DumpObjects, part: Part): Part {
-  if (objects.isFull) throw new DumpTooLarge(`it has more than ${limits.dumpObjectsMax} objects`);
+  if (objects.isFull) throw new DumpTooLarge(`it has more than ${dumpObjectsMax} objects`);
   // The heap's limit includes the young generation, which holds no lasting object.
   const bytesMax = getHeapStatistics().heap_size_limit - Math.min(limits.youngBytesMax, memoryBytes / 16);
   const old = getHeapSpaceStatistics().filter((space) => !space.space_name.startsWith("new_"));

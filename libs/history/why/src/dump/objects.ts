@@ -16,7 +16,7 @@ import {
 } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { type Read, type SharedValues, strip, templatePathOf } from "@keelson/findings";
-import type { Dump } from "@keelson/why";
+import type { Dump } from "../examine/dump.ts";
 import { DumpClock } from "./clock.ts";
 import type { Document } from "./documents.ts";
 import { fromInternalType } from "./internal-types.ts";
