@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ownModulesFlag } from "@keelson/supervisor";
-import type { Explanation, Wait } from "@keelson/why";
+import type { Explanation, ExplainedFinding } from "@keelson/why";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { describeWaits, flatten, type Outcome, outcomeOf } from "../../judges/history/incidents/outcome.ts";
 import { accessibilityViolations, chromiumPath, launchBrowser, screenshot } from "../browser.ts";
@@ -47,7 +47,7 @@ describe.skipIf(whyNoMachine() !== undefined)("incidents (needs root and contain
     const { metadata } = object as { metadata: object };
     return { ...object, metadata: { ...metadata, namespace } };
   };
-  const waitsOf = async (namespace: string, subject = "deployment/web"): Promise<readonly Wait[]> => {
+  const waitsOf = async (namespace: string, subject = "deployment/web"): Promise<readonly ExplainedFinding[]> => {
     const path = `/apis/history.keelson.io/v1/explanations?namespace=${namespace}&object=${subject}`;
     return (JSON.parse(await kubectl("get", "--raw", path)) as Explanation).waits;
   };
@@ -164,7 +164,7 @@ describe.skipIf(whyNoMachine() !== undefined)("incidents (needs root and contain
 });
 
 /** More than a pod that is on its way. */
-function isFailure({ reason, detail, waits, summary }: Wait): boolean {
+function isFailure({ reason, detail, waits, summary }: ExplainedFinding): boolean {
   if (waits.length > 0 || ["RollingOut", "PodsNotReady", "JobRunning", "Terminating"].includes(reason)) return false;
   if (reason === "AwaitingScheduler") return !summary.endsWith("default-scheduler");
   if (reason === "NotStarted") return detail !== "" && !detail.startsWith("containers with");

@@ -24,8 +24,8 @@ import {
   withoutBookkeeping,
 } from "@keelson/history";
 import { saidLengthMax } from "./diagnosis/limits.ts";
-import { waitsOf } from "./diagnosis/waits.ts";
-import type { Wait } from "./diagnosis/wait.ts";
+import { explainFindings } from "./diagnosis/explain-findings.ts";
+import type { ExplainedFinding } from "./diagnosis/explained-finding.ts";
 
 export type Explanation = {
   readonly object: string;
@@ -35,7 +35,7 @@ export type Explanation = {
   readonly steps: readonly Change[];
   readonly isTruncated: boolean;
   /** Empty for an object that is not stuck. */
-  readonly waits: readonly Wait[];
+  readonly waits: readonly ExplainedFinding[];
 };
 
 /** `field` is empty for the whole object. */
@@ -63,7 +63,8 @@ export async function why(reader: Reader, ref: ObjectRef, field: string): Promis
     fields: [],
     steps: foldRepeats(merged([...own, ...chains.flat(), ...effects, ...applied])),
     isTruncated,
-    waits: rows[0]?.type === "delete" || whyLost(object) !== undefined ? [] : await waitsOf(reader, { ref, object }),
+    waits:
+      rows[0]?.type === "delete" || whyLost(object) !== undefined ? [] : await explainFindings(reader, { ref, object }),
   };
 }
 
@@ -74,7 +75,7 @@ export async function problemsOf(reader: Reader, ref: ObjectRef, said: string): 
   const object = await lastVersion(reader, ref);
   const isGone = rowsOfLastObject(reader, ref)[0]?.type === "delete";
   if (!isGone) requireNotErased(ref, object);
-  return { waits: isGone ? [] : await waitsOf(reader, { ref, object }, said) };
+  return { waits: isGone ? [] : await explainFindings(reader, { ref, object }, said) };
 }
 
 async function whyField(reader: Reader, ref: ObjectRef, field: string, object: JsonObject): Promise<Explanation> {

@@ -1,7 +1,7 @@
 // One incident: a healthy application, harmless changes, one harmful change, more harmless changes, and then `why`.
 import { conditionOf, fieldAt, isTerminating, type JsonObject, listAt, localPath, textAt } from "@keelson/api";
 import { createPrng, must } from "@keelson/base";
-import type { Explanation, Wait } from "@keelson/why";
+import type { Explanation, ExplainedFinding } from "@keelson/why";
 import { historyRoot } from "../../../../services/apiserver/src/testing/history-client.ts";
 import { type Cluster, withCluster } from "../cluster.ts";
 import { MemoryRecording } from "../recording/in-memory.ts";
@@ -92,7 +92,7 @@ const recoveredMs = 30_000;
 export type IncidentResult = {
   readonly outcome: Outcome;
   readonly culprit: string | undefined;
-  readonly waits: readonly Wait[];
+  readonly waits: readonly ExplainedFinding[];
   readonly askedMs: number;
 };
 

@@ -1,5 +1,5 @@
 // Judges an answer of `why` against the known culprit.
-import type { Wait } from "@keelson/why";
+import type { ExplainedFinding } from "@keelson/why";
 import type { Report } from "@keelson/why/examine";
 
 /** From the best to the worst. */
@@ -21,7 +21,11 @@ const outcomes = [
  */
 export type Outcome = (typeof outcomes)[number];
 
-export function outcomeOf(waits: readonly Wait[], culprit: string | undefined, { isReplaced = false } = {}): Outcome {
+export function outcomeOf(
+  waits: readonly ExplainedFinding[],
+  culprit: string | undefined,
+  { isReplaced = false } = {},
+): Outcome {
   const all = flatten(waits);
   const causes = all.flatMap(({ change }) => change?.user ?? []);
   if (causes.some((user) => user !== culprit)) return "innocent named";
@@ -49,7 +53,7 @@ export function outcomeOfReport({ problems }: Report, culprit: string): Outcome 
 }
 
 /** Judges the answer of a history that does not have the harm. Whatever it has is innocent. */
-export function lateOutcomeOf(waits: readonly Wait[]): Outcome {
+export function lateOutcomeOf(waits: readonly ExplainedFinding[]): Outcome {
   const all = flatten(waits);
   if (all.some(({ change }) => change !== undefined)) return "innocent named";
   return all.some(({ unseen }) => unseen !== undefined) ? "not seen" : "silent";
@@ -65,12 +69,12 @@ export function isRight(outcome: Outcome): boolean {
 }
 
 /** In the order in which they are printed. */
-export function flatten(waits: readonly Wait[]): readonly Wait[] {
+export function flatten(waits: readonly ExplainedFinding[]): readonly ExplainedFinding[] {
   return waits.flatMap((wait) => [wait, ...flatten(wait.waits)]);
 }
 
 /** One line for each problem, cause and suspect. */
-export function describeWaits(waits: readonly Wait[]): string {
+export function describeWaits(waits: readonly ExplainedFinding[]): string {
   const lines = flatten(waits).flatMap(({ object, message, change, suspects }) => [
     `${object} ${message}`,
     ...(change === undefined ? [] : [`  cause: ${change.user} on ${change.object}: ${change.did}`]),

@@ -5,7 +5,10 @@ import { decodeBase64Loose, text as decodeText, utf8 } from "@keelson/base";
 import { writtenFormsOf } from "../secret-copies.ts";
 import { hidePrivateKeysIn, isKeyLine } from "./private-keys.ts";
 
-/** A shorter value, such as `true` or `5432`, is masked only where it is a whole word. */
+/**
+ * A shorter value, such as `true` or `5432`, is masked only where it is a whole word. In a multi-line Secret, lines
+ * shorter than this are not redacted separately.
+ */
 export const substringCharsMin = 6;
 /** In an answer as a whole, only values of this length are masked. A shorter one, such as `postgres`, is often a name too. */
 const answerCharsMin = 12;

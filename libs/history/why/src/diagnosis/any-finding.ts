@@ -19,7 +19,7 @@ import { backendDependencies, serversBehind } from "./services.ts";
 import { type Dependency, type Lead, withoutOrigin } from "./steps.ts";
 import { arrivalOfServer } from "./traffic-dependencies.ts";
 import type { Verdict } from "./verdict.ts";
-import { namesChange } from "./wait.ts";
+import { namesChange } from "./explained-finding.ts";
 import { isScale, scaleWeight, workloadOf } from "./workload.ts";
 
 /** `effect` is a finding that follows from this one. Its object is the one whose examination led here. */

@@ -1,10 +1,10 @@
 // In a recording, some changes are not in their true order: those that a list found after a gap, and those that arrived
 // after later ones. A conclusion that may rest on such an order names a suspect instead of a cause.
-import type { Wait } from "./wait.ts";
+import type { ExplainedFinding } from "./explained-finding.ts";
 
 /** `lastUnordered` is the latest such change among those that the diagnosis read, or 0. */
-export function withDoubt(waits: readonly Wait[], lastUnordered: number): readonly Wait[] {
-  return waits.map((own) => {
+export function withDoubt(findings: readonly ExplainedFinding[], lastUnordered: number): readonly ExplainedFinding[] {
+  return findings.map((own) => {
     const one = { ...own, waits: withDoubt(own.waits, lastUnordered) };
     const { change, evidence, lastHealthy } = one;
     // Who set a field follows from the changes of one object, which are always in order.

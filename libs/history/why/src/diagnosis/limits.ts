@@ -44,7 +44,7 @@ export const loopPeriodsMin = 3;
 export const stableMs = 10 * 60_000;
 
 /** The distinct problems that `why` reports for one object, and how deep it goes. */
-export const waitsPerObjectMax = 4;
-export const waitDepthMax = 16;
+export const findingsPerObjectMax = 4;
+export const findingDepthMax = 16;
 /** The problems in one answer. One that several others follow from counts each time. */
-export const waitsMax = 200;
+export const findingsMax = 200;

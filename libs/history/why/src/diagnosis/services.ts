@@ -4,11 +4,11 @@ import { controllerReference, isTerminating, type JsonValue, listAt, textAt } fr
 import { hasTargetPort, isFinished, replicasOf, selects, templateOf } from "@keelson/findings";
 import { builtinRef, type Found, keyOfRef, type ObjectRef } from "@keelson/history";
 import { isCreation, isDeletion, touches } from "./edits.ts";
-import { serversMax, waitsPerObjectMax } from "./limits.ts";
+import { serversMax, findingsPerObjectMax } from "./limits.ts";
 import type { Dependency, Lead } from "./steps.ts";
 import { findCause, type DiagnosisContext, type Test } from "./counterfactual.ts";
 import { noVerdict, type Verdict } from "./verdict.ts";
-import type { Wait } from "./wait.ts";
+import type { ExplainedFinding } from "./explained-finding.ts";
 import type { WhatIf } from "./what-if.ts";
 import { createdMs, inTemplate, workloadOf } from "./workload.ts";
 
@@ -88,13 +88,13 @@ export function whyPortLeadsNowhere(context: DiagnosisContext, ref: ObjectRef, p
 export async function portOnceServed(
   context: DiagnosisContext,
   ref: ObjectRef,
-): Promise<(Verdict & Pick<Wait, "summary" | "sinceMs">) | undefined> {
+): Promise<(Verdict & Pick<ExplainedFinding, "summary" | "sinceMs">) | undefined> {
   const service = (await context.present.get(ref)) ?? {};
   const pods = await selectedPods(context.present, { ref, object: service });
   const isUnserved = (port: JsonValue): boolean => !pods.some(({ object }) => hasTargetPort(object, port));
   for (const port of pods.length === 0
     ? []
-    : listAt(service, "spec", "ports").filter(isUnserved).slice(0, waitsPerObjectMax)) {
+    : listAt(service, "spec", "ports").filter(isUnserved).slice(0, findingsPerObjectMax)) {
     const verdict = await whyPortLeadsNowhere(context, ref, port);
     const change = verdict.change ?? verdict.suspects[0]?.change;
     if (change === undefined || change.fields.length === 0) continue;

@@ -16,7 +16,7 @@ import {
 } from "@keelson/history";
 import { type Edit, isCreation } from "./edits.ts";
 import type { Dependency, Lead } from "./steps.ts";
-import { waitDepthMax } from "./limits.ts";
+import { findingDepthMax } from "./limits.ts";
 
 export type Subject = {
   /** The pod, or the one that a controller failed to create. */
@@ -38,7 +38,7 @@ const resourcesByKind: ReadonlyMap<string, string> = new Map([
 /** `found` is a pod, or a workload that cannot create one. */
 export async function subjectOf(reader: Reader, found: Found): Promise<Subject> {
   let top = found;
-  for (let depth = 0; depth < waitDepthMax; depth++) {
+  for (let depth = 0; depth < findingDepthMax; depth++) {
     const ref = ownerOf(reader.kinds, top.ref, top.object);
     const object = ref && templatePathOf(ref) && (await reader.get(ref));
     if (ref === undefined || object === undefined) break;

@@ -2,11 +2,11 @@
 // so its problems are matched with the root cause first, and then with what follows from it.
 import { AppError, shellWord } from "@keelson/base";
 import { inParallel, type Query } from "@keelson/control";
-import type { Finding } from "@keelson/findings";
+import type { Finding, Reason } from "@keelson/findings";
 import { isResource, keyOfRef, type ObjectRef, resourceName } from "@keelson/history";
 import type { HistoryClient } from "@keelson/history/client";
 import type { Verdict } from "../diagnosis/verdict.ts";
-import { namesChange, rootsFirst, type Wait, type WaitReason } from "../diagnosis/wait.ts";
+import { namesChange, rootsFirst, type ExplainedFinding } from "../diagnosis/explained-finding.ts";
 import { historyQueriesMax, listsAtOnce, saidLengthMax } from "./limits.ts";
 import type { Chain } from "./root-causes.ts";
 
@@ -20,7 +20,7 @@ export function changesBehind(
     const said = logLineOf(chain)?.slice(0, saidLengthMax).toWellFormed();
     const verdicts: Verdict[] = [];
     for (const ref of subjectsOf(chain)) {
-      verdicts.push(...matching(await waitsOf(history, ref, { until, said }), chain));
+      verdicts.push(...matching(await explainFindings(history, ref, { until, said }), chain));
       if (verdicts.some(namesChange)) break;
     }
     return (
@@ -38,8 +38,8 @@ export async function findingsFromPast(
   ref: ObjectRef,
   until: number | undefined,
 ): Promise<readonly Finding[]> {
-  const waits = isResource(ref, "services") ? await waitsOf(history, ref, { until }) : [];
-  return waits
+  const findings = isResource(ref, "services") ? await explainFindings(history, ref, { until }) : [];
+  return findings
     .filter(({ reason }) => reason === "PortNotServed")
     .map(({ object, reason, summary, detail, sinceMs }) => ({
       ...{ id: `${keyOfRef(ref)} ${reason}`, ref, owner: ref, object, reason, summary, detail, sinceMs },
@@ -60,10 +60,14 @@ function subjectsOf({ root, effects }: Chain): readonly ObjectRef[] {
   return victim === undefined ? [root.owner] : [root.owner, victim.owner];
 }
 
-async function waitsOf(history: HistoryClient, ref: ObjectRef, parameters: Query): Promise<readonly Wait[]> {
+async function explainFindings(
+  history: HistoryClient,
+  ref: ObjectRef,
+  parameters: Query,
+): Promise<readonly ExplainedFinding[]> {
   const query = { object: `${resourceName(ref)}/${ref.name}`, namespace: ref.namespace, ...parameters };
   try {
-    return (await history.get<{ readonly waits: readonly Wait[] }>("diagnoses", query)).waits;
+    return (await history.get<{ readonly waits: readonly ExplainedFinding[] }>("diagnoses", query)).waits;
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     return [];
@@ -71,18 +75,20 @@ async function waitsOf(history: HistoryClient, ref: ObjectRef, parameters: Query
 }
 
 /** Where a log explains a failure, the history sees no more than one of these. */
-const unexplained: ReadonlySet<WaitReason> = new Set(["LogsErrors", "ContainerExited", "ContainerNotReady"]);
+const unexplained: ReadonlySet<Reason> = new Set(["LogsErrors", "ContainerExited", "ContainerNotReady"]);
 
 /** The verdicts about the chain's findings, the root's first. */
-function matching(waits: readonly Wait[], chain: Chain): readonly Verdict[] {
-  const all = rootsFirst(waits);
+function matching(findings: readonly ExplainedFinding[], chain: Chain): readonly Verdict[] {
+  const all = rootsFirst(findings);
   const matched = [chain.root, ...chain.effects].flatMap((finding) => {
-    const same = all.filter((wait) => isSame(wait, finding));
+    const same = all.filter((explained) => isSame(explained, finding));
     return same.find(({ ref }) => ref.name === finding.ref.name) ?? same.slice(0, 1);
   });
   const behindLog = logLineOf(chain) === undefined ? [] : all.filter(({ reason }) => unexplained.has(reason));
   // Only the history knows which controller added a finalizer, and so whose problems keep it there.
-  const behindFinalizer = matched.flatMap((wait) => (wait.reason === "Finalizer" ? rootsFirst(wait.waits) : []));
+  const behindFinalizer = matched.flatMap((explained) =>
+    explained.reason === "Finalizer" ? rootsFirst(explained.waits) : [],
+  );
   return [...matched, ...behindFinalizer, ...behindLog].map(({ change, evidence, suspects, lastHealthy, unseen }) => ({
     change,
     evidence,
@@ -93,8 +99,9 @@ function matching(waits: readonly Wait[], chain: Chain): readonly Verdict[] {
 }
 
 /** Each side lets one pod stand for those with the same problem, and they need not choose the same. */
-function isSame(wait: Wait, { ref, reason }: Finding): boolean {
-  const arePods = wait.ref.resource === "pods" && ref.resource === "pods" && wait.ref.namespace === ref.namespace;
-  const isSameReason = wait.reason === reason || (wait.reason === "Deleted" && reason === "NotFound");
-  return isSameReason && (arePods || keyOfRef(wait.ref) === keyOfRef(ref));
+function isSame(explained: ExplainedFinding, { ref, reason }: Finding): boolean {
+  const arePods =
+    explained.ref.resource === "pods" && ref.resource === "pods" && explained.ref.namespace === ref.namespace;
+  const isSameReason = explained.reason === reason || (explained.reason === "Deleted" && reason === "NotFound");
+  return isSameReason && (arePods || keyOfRef(explained.ref) === keyOfRef(ref));
 }

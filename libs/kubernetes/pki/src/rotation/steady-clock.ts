@@ -18,7 +18,7 @@ const saveEveryMs = 60 * 60 * 1_000;
 
 /** Pure. The result is never before `last`. */
 export function advanceSteadyTime(last: SteadyTime, { wallMs, uptimeMs }: ClockReading): SteadyTime {
-  // After a reboot either difference is less than the time that has really passed.
+  // Uptime restarts at a reboot, so this may undercount the elapsed time, but never overcounts it.
   const elapsedMs = uptimeMs >= last.uptimeMs ? uptimeMs - last.uptimeMs : uptimeMs;
   const isPlausible = wallMs - last.steadyMs - elapsedMs <= catchUpMsMax;
   const limitMs = last.steadyMs + elapsedMs * (isPlausible ? catchUpRate : 1);

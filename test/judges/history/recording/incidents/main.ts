@@ -4,7 +4,7 @@
 import { createPrng, messageOf, text } from "@keelson/base";
 import type { WriteCause } from "@keelson/etcd-client";
 import { type Change, keyOfRef } from "@keelson/history";
-import type { Explanation, Wait } from "@keelson/why";
+import type { Explanation, ExplainedFinding } from "@keelson/why";
 import { runModelSeeds } from "../../../../sim/model-main.ts";
 import type { Cluster } from "../../cluster.ts";
 import { generateIncident, type Incident, type Observer, runIncident } from "../../incidents/incident.ts";
@@ -103,7 +103,10 @@ async function truthOf(cluster: Cluster, recording: MemoryRecording, culprit: st
   return { userOf, misattributed };
 }
 
-function withUsers(waits: readonly Wait[], userOf: (change: Change) => string): readonly Wait[] {
+function withUsers(
+  waits: readonly ExplainedFinding[],
+  userOf: (change: Change) => string,
+): readonly ExplainedFinding[] {
   const named = (change: Change): Change => ({ ...change, user: userOf(change) });
   return waits.map((wait) => ({
     ...wait,

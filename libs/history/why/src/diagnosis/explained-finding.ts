@@ -4,14 +4,11 @@ import type { Reason } from "@keelson/findings";
 import type { ObjectRef } from "@keelson/history";
 import type { Verdict } from "./verdict.ts";
 
-/** What kind of problem a wait is. */
-export type WaitReason = Reason;
-
 /** One problem of one object. */
-export type Wait = Verdict & {
+export type ExplainedFinding = Verdict & {
   readonly object: string;
   readonly ref: ObjectRef;
-  readonly reason: WaitReason;
+  readonly reason: Reason;
   /** `summary`, `detail` and `similar` as one text. */
   readonly message: string;
   /** What is wrong, as it would follow the object's name. */
@@ -22,13 +19,13 @@ export type Wait = Verdict & {
   readonly similar: number;
   /** When it began, in Unix milliseconds, if that is known. */
   readonly sinceMs: number | undefined;
-  /** What this problem depends on in turn. */
-  readonly waits: readonly Wait[];
+  /** What this problem depends on in turn. `waits` is the name in the history API. */
+  readonly waits: readonly ExplainedFinding[];
 };
 
-/** The waits of a tree, each after those that it depends on. */
-export function rootsFirst(waits: readonly Wait[]): readonly Wait[] {
-  return waits.flatMap((wait) => [...rootsFirst(wait.waits), wait]);
+/** The findings of a tree, each after those that it depends on. */
+export function rootsFirst(findings: readonly ExplainedFinding[]): readonly ExplainedFinding[] {
+  return findings.flatMap((explained) => [...rootsFirst(explained.waits), explained]);
 }
 
 /** Whether the verdict names a cause or a suspect. */
