@@ -237,7 +237,7 @@ function* removeLease(context: Context, lease: LeaseInfo): Steps {
   yield* transact(context, options, function* (txn) {
     while (keys.length > 0) {
       for (const key of keys) {
-        const stored = txn.drop(key);
+        const stored = txn.delete(key);
         assert(stored !== undefined, "an attached key exists");
         if (context.meter.add(1, stored.length)) yield;
       }

@@ -148,7 +148,7 @@ export class TxnRun {
     const kept = keepsAnything(request) ? mvccpb.KeyValue.decode(must(before, "the key was checked")) : request;
     const { value } = request.ignoreValue ? kept : request;
     const { lease } = request.ignoreLease ? kept : request;
-    txn.set({ key: request.key, value, lease });
+    txn.put({ key: request.key, value, lease });
     return { header: this.#header(), prevKv: request.prevKv ? before : undefined };
   }
 
@@ -165,7 +165,7 @@ export class TxnRun {
     let prevKvs: Uint8Array[] | undefined = [];
     let prevKvBytes = 0;
     let deleted = 0;
-    for (const stored of range.single ? [txn.drop(range.from)] : txn.dropRange(range)) {
+    for (const stored of range.single ? [txn.delete(range.from)] : txn.deleteRange(range)) {
       if (stored === undefined) break;
       deleted++;
       let bytes = stored.length;

@@ -126,9 +126,9 @@ test("after a sweep nothing is left of what was compacted", async () => {
   while (harness.state.sweep(7));
   const rows = (name: string): number =>
     [...harness.storage.table(`a.${name}`).range(new Uint8Array(0), undefined)].length;
-  expect({ current: rows("current"), graves: rows("graves"), leaseKeys: rows("lease-keys") }).toEqual({
+  expect({ current: rows("current"), tombstones: rows("graves"), leaseKeys: rows("lease-keys") }).toEqual({
     current: 1,
-    graves: 0,
+    tombstones: 0,
     leaseKeys: 0,
   });
   // Of the revision compacted to, the rows stay: a watch may start there.

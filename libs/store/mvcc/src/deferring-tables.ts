@@ -8,7 +8,7 @@ import type { RangeTombstones } from "./range-tombstones.ts";
 import type { KeyTable, Tables } from "./tables.ts";
 
 export function deferringTables(stored: Tables, ranges: RangeTombstones): Tables {
-  return { ...stored, current: new CurrentKeys(stored.current, ranges), graves: new Tombstones(stored, ranges) };
+  return { ...stored, current: new CurrentKeys(stored.current, ranges), tombstones: new Tombstones(stored, ranges) };
 }
 
 /** A change to a key first cuts it out of its range. */
@@ -79,8 +79,8 @@ class Tombstones extends DeferringTable<KeyTable> {
   /** It still has the rows that a range tombstone covers. */
   readonly #current: KeyTable;
 
-  constructor({ graves, current }: Tables, ranges: RangeTombstones) {
-    super(graves, ranges);
+  constructor({ tombstones, current }: Tables, ranges: RangeTombstones) {
+    super(tombstones, ranges);
     this.#current = current;
   }
 

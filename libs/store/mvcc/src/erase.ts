@@ -30,7 +30,7 @@ export function* eraseSteps(parts: StoreParts, erasure: Erasure): Generator<void
 
 /** The first key that exists or has a tombstone. Both tables are read in one step, because a key can move between them. */
 function firstKey({ tables }: StoreParts, from: Uint8Array, end: Uint8Array): Uint8Array | undefined {
-  const firsts = [tables.current, tables.graves].flatMap((table) => [
+  const firsts = [tables.current, tables.tombstones].flatMap((table) => [
     ...table
       .range(from, end)
       .take(1)
@@ -45,7 +45,7 @@ function* eraseKey({ tables, log, counts }: StoreParts, erasure: Erasure): Gener
   const keptFrom = kept === undefined ? revision : modRevisionOf(kept);
   // A chain of versions ends at the kept value or at a deletion, and every deletion has a history row or a tombstone.
   const pending = [keptFrom];
-  const tombstone = tables.graves.get(key);
+  const tombstone = tables.tombstones.get(key);
   if (tombstone !== undefined) pending.push(decodeU64(tombstone));
   for (const row of tables.history.range(historyKey(key, 0), historyKey(key, revision)))
     pending.push(decodeU64(row.key, row.key.length - 8));

@@ -34,26 +34,26 @@ export class HistoryIndex {
   /** Gives a deleted key its tombstone. */
   addDeletion(key: Uint8Array, revision: number): void {
     if (decodeU64(this.#tombstone) !== revision) this.#tombstone = encodeU64(revision);
-    this.#tables.graves.put(key, this.#tombstone);
+    this.#tables.tombstones.put(key, this.#tombstone);
   }
 
   /** Removes the tombstone of a key that is created, if it has one. */
   addCreation(key: Uint8Array): void {
-    const { graves, history } = this.#tables;
-    const tombstone = graves.get(key);
+    const { tombstones, history } = this.#tables;
+    const tombstone = tombstones.get(key);
     if (tombstone === undefined) return;
-    graves.delete(key);
+    tombstones.delete(key);
     history.put(historyKey(key, decodeU64(tombstone)), present);
   }
 
   /** Reverts `addCreation` for a put of this revision. */
   undoCreation(key: Uint8Array, revision: number): void {
-    const { graves, history } = this.#tables;
+    const { tombstones, history } = this.#tables;
     // The key's last change before the put was a deletion, so if it has any row, the last is that deletion's.
     const [row] = history.range(historyKey(key, 0), historyKey(key, revision + 1), { reverse: true, limit: 1 });
     if (row === undefined) return;
     history.delete(row.key);
-    graves.put(key, row.key.slice(-8));
+    tombstones.put(key, row.key.slice(-8));
   }
 
   /** Removes the row that a swept put may have. */
@@ -63,9 +63,9 @@ export class HistoryIndex {
 
   /** Removes the rows of a swept deletion, but keeps the tombstone of a later one. */
   removeDeletion(key: Uint8Array, revision: number): void {
-    const { graves, history } = this.#tables;
-    const tombstone = graves.get(key);
-    if (tombstone !== undefined && decodeU64(tombstone) === revision) graves.delete(key);
+    const { tombstones, history } = this.#tables;
+    const tombstone = tombstones.get(key);
+    if (tombstone !== undefined && decodeU64(tombstone) === revision) tombstones.delete(key);
     else history.delete(historyKey(key, revision));
   }
 }

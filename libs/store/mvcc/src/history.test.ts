@@ -26,7 +26,7 @@ it("closes its iterators at the end of a step", () => {
       }
     },
   });
-  const tables = { current: table("current", ["a", "c", "e"]), graves: table("graves", ["b", "d", "f"]) };
+  const tables = { current: table("current", ["a", "c", "e"]), tombstones: table("graves", ["b", "d", "f"]) };
   // A view that reads nothing but the two: every key is of revision 3.
   const view = {
     tables: { ...tables, history: table("history", []) },

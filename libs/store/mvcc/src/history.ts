@@ -64,7 +64,7 @@ function nearestKnown(view: PastView, key: Uint8Array, current: Uint8Array | und
     if (change !== undefined) return change.previous;
   }
   if (current !== undefined) return current;
-  const tombstone = tables.graves.get(key);
+  const tombstone = tables.tombstones.get(key);
   const deleted = tombstone === undefined ? 0 : decodeU64(tombstone);
   return deleted > revision ? log.segmentFrom(deleted) && log.firstChange(deleted, key, revision)?.previous : undefined;
 }

@@ -9,8 +9,8 @@ import { type RangeTombstone, RangeTombstones } from "./range-tombstones.ts";
 import { encodeU64 } from "./row-keys.ts";
 import { openTables, type Tables } from "./tables.ts";
 
-const rowsOf = ({ current, graves, meta }: Tables) =>
-  [current, graves, meta].map((table) => [...table.range(emptyBytes, undefined)]);
+const rowsOf = ({ current, tombstones, meta }: Tables) =>
+  [current, tombstones, meta].map((table) => [...table.range(emptyBytes, undefined)]);
 
 test.each([1, 2, 3, 4, 5])("deferred deletes equal immediate ones (seed %d)", (seed) => {
   const prng = createPrng(`range tombstones ${seed}`);
@@ -27,16 +27,16 @@ test.each([1, 2, 3, 4, 5])("deferred deletes equal immediate ones (seed %d)", (s
     const key = randomKey();
     if (prng.chance(0.85)) {
       const isPut = prng.chance(0.9);
-      for (const { current, graves } of [model, tables]) {
+      for (const { current, tombstones } of [model, tables]) {
         if (isPut) current.put(key, encodeU64(revision));
-        graves.delete(key);
+        tombstones.delete(key);
       }
       return;
     }
     let previous: RangeTombstone | undefined;
     for (const row of model.current.range(key, randomEnd()).toArray()) {
       model.current.delete(row.key);
-      model.graves.put(row.key, encodeU64(revision));
+      model.tombstones.put(row.key, encodeU64(revision));
       previous = ranges.delete(row.key, revision, previous);
       if (prng.chance(0.1)) ranges.sweep(1 + prng.below(20), () => prng.chance(0.2));
     }
@@ -48,9 +48,9 @@ test.each([1, 2, 3, 4, 5])("deferred deletes equal immediate ones (seed %d)", (s
     const from = randomKey();
     const to = randomEnd();
     const options = { reverse: prng.chance(0.5), limit: prng.pick([2, 100]) };
-    const read = ({ current, graves }: Tables) => [
+    const read = ({ current, tombstones }: Tables) => [
       current.count(from, to),
-      [current, graves].map((table) => [table.get(from), ...table.range(from, to, options)]),
+      [current, tombstones].map((table) => [table.get(from), ...table.range(from, to, options)]),
     ];
     deepEqual(read(tables), read(model));
     rangesMax = Math.max(rangesMax, ranges.within(emptyBytes, undefined, false).toArray().length);

@@ -113,7 +113,7 @@ export class RangeTombstones {
 
   #move(key: Uint8Array, { value }: RangeTombstone): void {
     this.#tables.current.delete(key);
-    this.#tables.graves.put(key, value);
+    this.#tables.tombstones.put(key, value);
   }
 
   #insert(at: number, fields: Omit<RangeTombstone, "number">): RangeTombstone {

@@ -64,7 +64,7 @@ function visitCurrent({ tables }: PastView, { from, to }: KeyBounds, { reverse, 
 /** Before the first tombstone there is nothing to merge, so those rows are read without their keys. */
 function visitPast(view: PastView, bounds: KeyBounds, visit: RowVisit): void {
   if (visit.reverse) return visitMerged(view, bounds, visit);
-  const [tombstone] = view.tables.graves.range(bounds.from, bounds.to, { limit: 1 });
+  const [tombstone] = view.tables.tombstones.range(bounds.from, bounds.to, { limit: 1 });
   const takeRow = (current: Uint8Array): boolean => {
     if (modRevisionOf(current) <= view.revision) return visit.take(current, undefined, 1);
     const key = keyOf(current);
@@ -79,7 +79,7 @@ function visitMerged(view: PastView, { from, to }: KeyBounds, { reverse, take }:
   const { tables } = view;
   const rows = mergeRows(
     tables.current.range(from, to, { reverse }),
-    tables.graves.range(from, to, { reverse }),
+    tables.tombstones.range(from, to, { reverse }),
     reverse,
   );
   for (const { entry, isOfSecond: isTombstone } of rows) {

@@ -18,8 +18,8 @@ export interface Tables {
   readonly current: KeyTable & Pick<WideTable, "count" | "visit">;
   /** The replacements of erased values: log/logged-values.ts. */
   readonly values: WideTable;
-  /** Tombstones: key -> revision that deleted it, for deleted keys that existed at a readable revision. */
-  readonly graves: KeyTable;
+  /** key -> revision that deleted it, for deleted keys that existed at a readable revision. Stored as `graves`. */
+  readonly tombstones: KeyTable;
   /** First revision of a segment -> where the log has its records: log/logged-records.ts. */
   readonly events: OrderedTable;
   /** (escaped key, first revision of a segment) -> nothing, for some segments with an event on the key: history-index.ts. */
@@ -68,7 +68,7 @@ export function openTables(storage: OrderedStorage, generation: Generation): Tab
     get values() {
       return (values ??= wide("values"));
     },
-    graves: wide("graves"),
+    tombstones: wide("graves"),
     events: table("events"),
     history: wide("history"),
     counts: wide("counts"),

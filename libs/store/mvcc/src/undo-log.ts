@@ -84,7 +84,7 @@ function undoEvent({ tables, log, history, counts }: StoreParts, event: LoggedEv
   tables.history.delete(historyKey(key, revision));
   if (deleted) {
     counts.added(key);
-    tables.graves.delete(key);
+    tables.tombstones.delete(key);
   }
   return { key, from: leaseOf(kv), to: previous === undefined ? 0n : leaseOf(previous) };
 }

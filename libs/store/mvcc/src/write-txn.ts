@@ -110,22 +110,22 @@ export class WriteTxn {
     return changes;
   }
 
-  /** Sets a key. A transaction sets a key at most once. */
-  set({ key, value, lease }: PutInput): void {
+  /** Puts a key. A transaction puts a key at most once. */
+  put({ key, value, lease }: PutInput): void {
     const before = this.#current(key);
     const modRevision = this.#revision;
     const createRevision = before?.createRevision ?? modRevision;
     const version = (before?.version ?? 0) + 1;
-    this.#set({ key, createRevision, modRevision, version, value, lease }, before);
+    this.#put({ key, createRevision, modRevision, version, value, lease }, before);
   }
 
   /** Imports a key-value of this revision from another store, unchanged. */
   take(kv: KeyValueFields): void {
-    this.#set(kv, this.#current(kv.key));
+    this.#put(kv, this.#current(kv.key));
   }
 
   /** Removes the keys of a range in key order, and yields each stored key-value. The caller may pause after any. */
-  *dropRange({ from, to }: KeyBounds): Generator<Uint8Array, void> {
+  *deleteRange({ from, to }: KeyBounds): Generator<Uint8Array, void> {
     const limit = this.#parts.log.stepSize.rows;
     let covering: RangeTombstone | undefined;
     for (let next = from; ;) {
@@ -145,7 +145,7 @@ export class WriteTxn {
   }
 
   /** Removes one key, and returns its stored key-value; undefined if there was none. */
-  drop(key: Uint8Array): Uint8Array | undefined {
+  delete(key: Uint8Array): Uint8Array | undefined {
     const before = this.#parts.tables.current.get(key);
     if (before === undefined) return undefined;
     this.#deleteRows(this.#recordDeletion(key, before));
@@ -181,7 +181,7 @@ export class WriteTxn {
     return stored && summaryOf(stored);
   }
 
-  #set(kv: KeyValueFields, before: KeyValueSummary | undefined): void {
+  #put(kv: KeyValueFields, before: KeyValueSummary | undefined): void {
     const { key, value, lease } = kv;
     const kvBytes = this.#segment.event(false, kv, before?.stored);
     this.#parts.tables.current.put(key, kvBytes);

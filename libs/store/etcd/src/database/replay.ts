@@ -10,7 +10,7 @@ export type ReplayedChange = { readonly kv: mvccpb.KeyValue; readonly deleted: b
 export function replayChanges({ store, leases }: StateInstance, changes: readonly ReplayedChange[]): void {
   const txn = store.begin({ term: restoredPosition.term, cause: emptyBytes });
   for (const { kv, deleted } of changes) {
-    if (deleted) txn.drop(kv.key);
+    if (deleted) txn.delete(kv.key);
     else txn.take(kv);
   }
   leases.reattach(txn.takeLeaseChanges());
