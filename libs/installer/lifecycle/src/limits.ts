@@ -24,7 +24,7 @@ export const jobLockWaitMs = 60_000;
 export const jobLimitMs = 75 * 60_000;
 /** It gives up earlier on a machine that has not answered for this long. */
 export const silenceLimitMs = 20 * 60_000;
-/** A job that was interrupted, or whose order was lost, is started again. */
+/** A job that was interrupted, or whose request was lost, is started again. */
 export const jobAttemptsMax = 3;
 export const rolloutPollMs = 1_000;
 export const stillWaitingMs = 15_000;

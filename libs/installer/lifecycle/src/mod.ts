@@ -16,7 +16,7 @@ export { type ApiStep, type MachineStep, rollBack, type Step, type StoreStep } f
 export { obstacleToTakingOver, type RestoreSource } from "./plans/restore.ts";
 export type { LifecyclePorts, LockAttempt, RunningStore, Survey } from "./ports.ts";
 export { isEarlierVersion, type Release, releaseToStart, type Selection } from "./release.ts";
-export { carryOut, fulfils, type OrderFacts } from "./rollout/carry-out.ts";
+export { carryOut, fulfils, type ChangeFacts } from "./rollout/carry-out.ts";
 export { rollBackRollout, rollOut, type RolloutRequest } from "./rollout/coordinator.ts";
 export type { ClusterStep, ListedMachine } from "./rollout/plan-rollout.ts";
 export type { RolloutPorts } from "./rollout/ports.ts";
@@ -25,7 +25,7 @@ export type {
   FileDigest,
   Job,
   MachineState,
-  Order,
+  ChangeRequest,
   RollbackPoint,
   Rollout,
   Target,

@@ -26,7 +26,7 @@ export { reconfigureMachine, upgradeMachine } from "./upgrade/upgrade-machine.ts
 export { handOverAgent } from "./releases/selection.ts";
 export { filesToDistribute } from "./rollout/files-for-machine.ts";
 export { withFlags } from "./rollout/flags-for-machine.ts";
-export { applyOrder } from "./rollout/own-orders.ts";
+export { applyChangeRequest } from "./rollout/change-requests.ts";
 export { rolloutPorts } from "./rollout/rollout-ports.ts";
 export { type VerifiedPackage, verifyPackages } from "./rollout/verify-packages.ts";
 export { initFlags, joinFlags, newMachineFlags, rootFlag } from "./request/flags.ts";
@@ -43,7 +43,7 @@ export {
   controlPlaneProcesses,
   type ProcessSurvey,
 } from "./rollout/control-plane-processes.ts";
-export { type ElectedKind, electedKinds, holdMsMax } from "./rollout/process-orders.ts";
+export { type ElectedKind, electedKinds, holdMsMax } from "./rollout/process-requests.ts";
 export { checkStoredObjects, type ClusterCheck, flagFileProblems } from "./flag-files/check-contents.ts";
 export { type Rehearsal, rehearseTakeover } from "./restore/rehearse-takeover.ts";
 export { storedObjects } from "./store/stored-objects.ts";

@@ -1,4 +1,4 @@
-// The ports of a rollout's coordinator in the simulated world, and the jobs that machines run on its orders. The jobs are the
+// The ports of a rollout's coordinator in the simulated world, and the jobs that machines run on its requests. The jobs are the
 // real `carryOut` on the simulated steps.
 import { AppError, must, type Prng } from "@keelson/base";
 import {
@@ -6,8 +6,8 @@ import {
   type ClusterStep,
   fulfils,
   type Job,
-  type Order,
-  type OrderFacts,
+  type ChangeRequest,
+  type ChangeFacts,
   type Rollout,
   type RolloutPorts,
   type Target,
@@ -90,8 +90,8 @@ export class RolloutCluster {
         }),
       storedRollout: () => call(() => inStore(() => this.rollout)),
       machines: () => call(() => inStore(() => this.#list())),
-      inspect: (target, order) => call(() => this.#inspect(target, order)),
-      start: (target, order, attempt) => step(() => this.#start(target, order, attempt)),
+      inspect: (target, request) => call(() => this.#inspect(target, request)),
+      start: (target, request, attempt) => step(() => this.#start(target, request, attempt)),
       perform: (one) => step(() => inStore(() => this.#perform(one))),
       monotonicMs: () => world.clock.monoMs(),
     };
@@ -138,7 +138,7 @@ export class RolloutCluster {
     return machine;
   }
 
-  #inspect(target: Target, order: Order): Awaited<ReturnType<RolloutPorts["inspect"]>> {
+  #inspect(target: Target, request: ChangeRequest): Awaited<ReturnType<RolloutPorts["inspect"]>> {
     const machine = this.#reach(target);
     const { release, isFailing } = must(machine.agent, "it answers");
     const job = this.#jobs.get(machine);
@@ -146,13 +146,13 @@ export class RolloutCluster {
     return {
       version: release.version,
       architecture: "amd64",
-      isDone: fulfils(order, factsOf(machine), release),
+      isDone: fulfils(request, factsOf(machine), release),
       failing: isFailing ? ["kubelet"] : [],
       ...(job !== undefined && { job: { attempt: job.attempt, ...(job.result ?? unfinished) } }),
     };
   }
 
-  #start(target: Target, order: Order, attempt: string): void {
+  #start(target: Target, request: ChangeRequest, attempt: string): void {
     const machine = this.#reach(target);
     if (this.busyMachines.includes(machine)) throw new AppError("rollout.rejected", "it has a job");
     const job: SimJob = { attempt, process: this.#spawn(machine) };
@@ -162,7 +162,7 @@ export class RolloutCluster {
     const delayMs = this.hasSlowMachines && this.#prng.chance(0.3) ? 2 * lockLeaseMs : 0;
     void ports
       .sleep(delayMs)
-      .then(() => carryOut(ports, order, facts))
+      .then(() => carryOut(ports, request, facts))
       .then((result) => {
         job.result = result;
         this.kill(job.process);
@@ -170,7 +170,7 @@ export class RolloutCluster {
   }
 }
 
-function factsOf({ disk }: Machine): OrderFacts {
+function factsOf({ disk }: Machine): ChangeFacts {
   return {
     settings: must(disk.settings, "the machine is in the cluster"),
     release: disk.selection?.current ?? installedRelease,

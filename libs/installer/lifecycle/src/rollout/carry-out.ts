@@ -1,4 +1,4 @@
-// A machine's part in a rollout: whether it is as an order wants it, and the restart that makes it so. The restart runs in
+// A machine's part in a rollout: whether it is as a request wants it, and the restart that makes it so. The restart runs in
 // a process of the release that is known to work, beside the agent, so that it can also take back an agent that cannot start.
 import { AppError, messageOf, must } from "@keelson/base";
 import { runLocked } from "../commands.ts";
@@ -9,15 +9,15 @@ import { planReconfigure, planCandidate } from "../plans/restart.ts";
 import type { LifecyclePorts } from "../ports.ts";
 import type { Release } from "../release.ts";
 import { type MachineSettings, withoutOperation } from "../settings.ts";
-import { canonical, type Job, type Order, type RollbackPoint } from "./rollout.ts";
+import { canonical, type Job, type ChangeRequest, type RollbackPoint } from "./rollout.ts";
 
-export type OrderFacts = {
+export type ChangeFacts = {
   readonly settings: MachineSettings;
   /** The one that the machine starts after a power cut. */
   readonly release: Release;
   readonly architecture: string;
   readonly rollbackPoint: RollbackPoint | undefined;
-  /** A file of the order has yet to be written or put back, or the processes have started with another copy of it. */
+  /** A file of the request has yet to be written or put back, or the processes have started with another copy of it. */
   readonly hasStaleFiles?: boolean;
   /** Applies those flags of `keelson reconfigure` that concern a machine with these settings. */
   readonly withFlags: (settings: MachineSettings, flags: Readonly<Record<string, unknown>>) => MachineSettings;
@@ -26,19 +26,23 @@ export type OrderFacts = {
 type Goal = { readonly release: Release } | { readonly change: (settings: MachineSettings) => MachineSettings };
 
 /** `running`: the release of the agent, which after an interruption may still be the candidate. */
-export function fulfils(order: Order, facts: OrderFacts, running: Release): boolean {
-  const { change, direction } = order;
-  if (direction === "back" && facts.rollbackPoint?.id !== order.id) return true;
+export function fulfils(request: ChangeRequest, facts: ChangeFacts, running: Release): boolean {
+  const { change, direction } = request;
+  if (direction === "back" && facts.rollbackPoint?.id !== request.id) return true;
   if (direction === "forward" && change.kind === "upgrade" && !Object.hasOwn(change.digests, facts.architecture))
     return false;
-  const goal = goalOf(order, facts);
+  const goal = goalOf(request, facts);
   if ("release" in goal) return [facts.release, running].every(({ digest }) => digest === goal.release.digest);
   const { settings, hasStaleFiles = false } = facts;
   return !hasStaleFiles && settings.operation === undefined && canonical(goal.change(settings)) === canonical(settings);
 }
 
 /** If the machine does not come up, it goes back to what it had. */
-export async function carryOut(ports: LifecyclePorts, order: Order, facts: OrderFacts): Promise<Omit<Job, "attempt">> {
+export async function carryOut(
+  ports: LifecyclePorts,
+  request: ChangeRequest,
+  facts: ChangeFacts,
+): Promise<Omit<Job, "attempt">> {
   // A step that fails counts against the change. A restart that is cancelled because of the store does not.
   let isToBlame = false;
   const perform = async (step: Step): Promise<void> => {
@@ -50,20 +54,20 @@ export async function carryOut(ports: LifecyclePorts, order: Order, facts: Order
     }
   };
   try {
-    if (order.direction === "back" && facts.rollbackPoint?.id !== order.id) return { state: "done" };
+    if (request.direction === "back" && facts.rollbackPoint?.id !== request.id) return { state: "done" };
     const { settings, release } = facts;
-    const point = { id: order.id, release, settings: settings.operation?.previous ?? withoutOperation(settings) };
+    const point = { id: request.id, release, settings: settings.operation?.previous ?? withoutOperation(settings) };
     const prepare: readonly Step[] =
-      facts.rollbackPoint?.id === order.id ? [] : [{ kind: "save-rollback-point", point }];
-    const goal = goalOf(order, facts);
+      facts.rollbackPoint?.id === request.id ? [] : [{ kind: "save-rollback-point", point }];
+    const goal = goalOf(request, facts);
     let machine: MachineFacts | undefined;
     await runLocked({ ...ports, perform }, { settings, waitMs: jobLockWaitMs }, async (store) => {
       machine ??= await ports.machine();
       const observed = { machine, store };
       const plan =
         "release" in goal
-          ? planCandidate(observed, { current: release, candidate: goal.release }, order.minReadyMs)
-          : planReconfigure(observed, goal.change, order.minReadyMs);
+          ? planCandidate(observed, { current: release, candidate: goal.release }, request.minReadyMs)
+          : planReconfigure(observed, goal.change, request.minReadyMs);
       return "reason" in plan ? plan : { ...plan, prepare };
     });
     return { state: "done" };
@@ -73,7 +77,7 @@ export async function carryOut(ports: LifecyclePorts, order: Order, facts: Order
   }
 }
 
-function goalOf({ change, direction }: Order, { architecture, rollbackPoint, withFlags }: OrderFacts): Goal {
+function goalOf({ change, direction }: ChangeRequest, { architecture, rollbackPoint, withFlags }: ChangeFacts): Goal {
   if (direction === "back") {
     const { release, settings } = must(rollbackPoint, "only a machine that was touched goes back");
     return change.kind === "upgrade" ? { release } : { change: (now) => takenBack(now, settings) };

@@ -130,7 +130,7 @@ async function whileLocked(
 }
 
 function runOf(ports: RolloutPorts, { id, change, direction }: Rollout, request: RolloutRequest): Run {
-  return { ports, order: { id, change, direction, minReadyMs: request.minReadyMs }, timeoutMs: request.timeoutMs };
+  return { ports, request: { id, change, direction, minReadyMs: request.minReadyMs }, timeoutMs: request.timeoutMs };
 }
 
 function describePlan({ say }: RolloutPorts, steps: readonly RolloutStep[]): void {

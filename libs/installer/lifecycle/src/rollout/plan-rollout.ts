@@ -43,7 +43,7 @@ export type RolloutStep =
   | ClusterStep
   /** `changed`: names of those that have the change, which is to blame if their processes fail. */
   | { readonly kind: "await-healthy"; readonly machines: readonly Target[]; readonly changed: readonly string[] }
-  /** Gives the machine its order, and waits for the result. `place` counts from 1 to `of`. */
+  /** Gives the machine its request, and waits for the result. `place` counts from 1 to `of`. */
   | { readonly kind: "apply"; readonly machine: Target; readonly place: number; readonly of: number };
 
 type Answering = ListedMachine & { readonly state: MachineState };

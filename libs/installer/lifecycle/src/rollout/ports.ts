@@ -1,7 +1,7 @@
 // The outside world of a rollout's coordinator. Failures are AppErrors.
 import type { LifecyclePorts } from "../ports.ts";
 import type { ClusterStep, ListedMachine } from "./plan-rollout.ts";
-import type { MachineState, Order, Rollout, Target } from "./rollout.ts";
+import type { MachineState, ChangeRequest, Rollout, Target } from "./rollout.ts";
 
 /** `tryLock` takes a lock of its own, which lets one coordinator run at a time. Each machine takes the cluster lock. */
 export type RolloutPorts = Pick<LifecyclePorts, "tryLock" | "members" | "newToken" | "sleep" | "say"> & {
@@ -9,9 +9,9 @@ export type RolloutPorts = Pick<LifecyclePorts, "tryLock" | "members" | "newToke
   readonly storedRollout: () => Promise<Rollout | undefined>;
   /** All store members and all Nodes. */
   readonly machines: () => Promise<readonly ListedMachine[]>;
-  readonly inspect: (machine: Target, order: Order) => Promise<MachineState>;
+  readonly inspect: (machine: Target, request: ChangeRequest) => Promise<MachineState>;
   /** Resolves when the machine's job has started. Rejected while it has another. */
-  readonly start: (machine: Target, order: Order, attempt: string) => Promise<void>;
-  readonly perform: (step: ClusterStep, order: Order) => Promise<void>;
+  readonly start: (machine: Target, request: ChangeRequest, attempt: string) => Promise<void>;
+  readonly perform: (step: ClusterStep, request: ChangeRequest) => Promise<void>;
   readonly monotonicMs: () => number;
 };

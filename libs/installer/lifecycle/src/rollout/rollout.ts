@@ -1,5 +1,5 @@
 // A rollout brings one change to all machines, one at a time: `keelson upgrade --all` and `keelson reconfigure --all`.
-// The command coordinates it, and each machine changes itself on an order. Orders, states and the stored rollout pass
+// The command coordinates it, and each machine changes itself on a request. Requests, states and the stored rollout pass
 // between different releases, so fields can only be added.
 import type { Release } from "../release.ts";
 import type { MachineSettings } from "../settings.ts";
@@ -24,7 +24,7 @@ export type Change =
       readonly kind: "reconfigure";
       readonly flags: Readonly<Record<string, unknown>>;
       readonly ignoredPreflightErrors: readonly string[];
-      /** The files that the given flags name, as the coordinator has them. An order lists only its machine's. */
+      /** The files that the given flags name, as the coordinator has them. A request lists only its machine's. */
       readonly files?: readonly FileDigest[];
     };
 
@@ -38,13 +38,13 @@ export type Rollout = {
   readonly id: string;
   readonly change: Change;
   readonly direction: Direction;
-  /** The machines that may have got an order, oldest first. */
+  /** The machines that may have got a request, oldest first. */
   readonly begun: readonly Target[];
   /** Why it is being rolled back. */
   readonly failure?: string;
 };
 
-export type Order = Pick<Rollout, "id" | "change" | "direction"> & {
+export type ChangeRequest = Pick<Rollout, "id" | "change" | "direction"> & {
   /** How long the machine's processes must keep running once they are ready. */
   readonly minReadyMs: number;
 };
@@ -59,15 +59,15 @@ export type Job = {
   readonly message?: string;
 };
 
-/** What a machine says when it is shown an order. */
+/** What a machine says when it is shown a request. */
 export type MachineState = {
   readonly version: string;
   readonly architecture: string;
-  /** It is as the order wants it. */
+  /** It is as the request wants it. */
   readonly isDone: boolean;
   /** Names of its processes that are not ready. */
   readonly failing: readonly string[];
-  /** Its latest job, of whatever order. */
+  /** Its latest job, of whatever request. */
   readonly job?: Job;
 };
 

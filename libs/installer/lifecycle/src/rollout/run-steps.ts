@@ -11,23 +11,23 @@ import {
 } from "../limits.ts";
 import type { Observed, RolloutStep } from "./plan-rollout.ts";
 import type { RolloutPorts } from "./ports.ts";
-import type { MachineState, Order, Target } from "./rollout.ts";
+import type { MachineState, ChangeRequest, Target } from "./rollout.ts";
 
 export type Run = {
   readonly ports: RolloutPorts;
-  readonly order: Order;
+  readonly request: ChangeRequest;
   /** How long to wait for machines to be healthy. */
   readonly timeoutMs: number;
 };
 
 export async function runStep(run: Run, step: RolloutStep): Promise<void> {
   if (step.kind === "await-healthy") return awaitHealthy(run, step.machines, step.changed);
-  if (step.kind !== "apply") return run.ports.perform(step, run.order);
-  const { ports, order } = run;
-  const forward = order.change.kind === "upgrade" ? "upgrading" : "reconfiguring";
+  if (step.kind !== "apply") return run.ports.perform(step, run.request);
+  const { ports, request } = run;
+  const forward = request.change.kind === "upgrade" ? "upgrading" : "reconfiguring";
   const head = `${step.machine.name} (${step.place}/${step.of})`;
   const startedMs = ports.monotonicMs();
-  ports.say(`${head}: ${order.direction === "forward" ? forward : "rolling back"}`);
+  ports.say(`${head}: ${request.direction === "forward" ? forward : "rolling back"}`);
   const { version } = await apply(run, step.machine);
   ports.say(`${head}: ready with ${version} after ${Math.round((ports.monotonicMs() - startedMs) / 1_000)} s`);
 }
@@ -60,13 +60,13 @@ export async function awaitIdle(run: Run, machine: Target): Promise<MachineState
 }
 
 async function apply(run: Run, machine: Target): Promise<MachineState> {
-  const { ports, order } = run;
+  const { ports, request } = run;
   let problem = "";
   let interruptions = 0;
   for (let i = 0; i < jobAttemptsMax; i++) {
     const attempt = ports.newToken();
     // The job may have started although the answer was lost.
-    problem = await ports.start(machine, order, attempt).then(() => "it has lost its job", messageOfAppError);
+    problem = await ports.start(machine, request, attempt).then(() => "it has lost its job", messageOfAppError);
     const state = await awaitIdle(run, machine);
     const job = state.job?.attempt === attempt ? state.job : undefined;
     if (job?.state === "failed") throw new AppError("rollout.failed", `${machine.name}: ${job.message}`);
@@ -100,8 +100,8 @@ async function awaitHealthy(run: Run, machines: readonly Target[], changed: read
   }
 }
 
-function stateOf({ ports, order }: Run, machine: Target): Promise<MachineState | string> {
-  return ports.inspect(machine, order).catch(messageOfAppError);
+function stateOf({ ports, request }: Run, machine: Target): Promise<MachineState | string> {
+  return ports.inspect(machine, request).catch(messageOfAppError);
 }
 
 function describeFailing({ failing }: MachineState): string {

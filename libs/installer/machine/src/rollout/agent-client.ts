@@ -19,7 +19,7 @@ export type Signer = {
 type Content = Pick<HttpClientRequest, "body" | "pieces" | "timeoutMs"> & { readonly digest: string };
 type Fields = Readonly<Record<string, unknown>>;
 
-export function messageOfOrder(message: object, timeoutMs = callTimeoutMs): Content {
+export function messageOfRequest(message: object, timeoutMs = callTimeoutMs): Content {
   const body = utf8(JSON.stringify(message));
   return { body, digest: digestOf(body), timeoutMs };
 }

@@ -14,7 +14,7 @@ import { fieldsOf } from "../status/machine-report.ts";
 import { type ClusterLock, lockStoreAt, tryClusterLock } from "../store/cluster-lock.ts";
 import { listMembers } from "../store/membership.ts";
 import { type StoreAccess, storeAccess } from "../store/store-access.ts";
-import { callAgent, messageOfOrder, type Signer, textIn } from "./agent-client.ts";
+import { callAgent, messageOfRequest, type Signer, textIn } from "./agent-client.ts";
 import { readCrossSigned, readRollout } from "./rollout-store.ts";
 import { paths } from "./signed-requests.ts";
 
@@ -68,7 +68,7 @@ export async function controlPlaneProcesses(files: MachineFiles): Promise<Contro
     crossSigned: await readCrossSigned(store),
     port: machinePorts.rollout,
   };
-  const order = async ({ machine }: ClusterProcess, path: string, message: object): Promise<void> => {
+  const request = async ({ machine }: ClusterProcess, path: string, message: object): Promise<void> => {
     const member = members.find(({ name }) => name === machine);
     await callMember(signer, must(member, "the process is from a survey"), path, message);
   };
@@ -77,7 +77,7 @@ export async function controlPlaneProcesses(files: MachineFiles): Promise<Contro
     // A drill that was paused has lost its lock, and another command may have taken a member down since.
     if (lock !== undefined && (await lock.check()) !== "held")
       throw new AppError("machine.not-now", "the cluster lock is lost, so the request was not sent");
-    await order(target, paths.kill, { pid: target.pid, holdMs });
+    await request(target, paths.kill, { pid: target.pid, holdMs });
   };
   return {
     kubeconfig: installerKubeconfig(files),
@@ -91,7 +91,7 @@ export async function controlPlaneProcesses(files: MachineFiles): Promise<Contro
     kill,
     killAndHold: async (target, holdMs) => {
       await kill(target, holdMs);
-      return () => order(target, paths.endHold, { name: target.name });
+      return () => request(target, paths.endHold, { name: target.name });
     },
     lock: async () => {
       if (isUnfinished(readOwnState(files))) throw new AppError("machine.not-now", "a CA rotation is unfinished");
@@ -141,7 +141,7 @@ async function surveyMachine(signer: Signer, member: Member): Promise<ProcessSur
 }
 
 function callMember(signer: Signer, member: Member, path: string, message: object): ReturnType<typeof callAgent> {
-  return callAgent(signer, { ...member, hasNode: member.isStoreOnly !== true }, path, messageOfOrder(message));
+  return callAgent(signer, { ...member, hasNode: member.isStoreOnly !== true }, path, messageOfRequest(message));
 }
 
 function processIn(machine: string, reported: unknown): ClusterProcess {

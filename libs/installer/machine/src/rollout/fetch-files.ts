@@ -18,7 +18,7 @@ import type { MachineSettings } from "../settings/machine-settings.ts";
 import { fieldsOf } from "../status/machine-report.ts";
 import { listMembers } from "../store/membership.ts";
 import { isCallFailure, type StoreAccess, withQuorum } from "../store/store-access.ts";
-import { callAgent, messageOfOrder, type Signer } from "./agent-client.ts";
+import { callAgent, messageOfRequest, type Signer } from "./agent-client.ts";
 import { askAgainLimitMs } from "./limits.ts";
 import { readCrossSigned } from "./rollout-store.ts";
 import { paths } from "./signed-requests.ts";
@@ -84,7 +84,7 @@ export async function askForFiles(
   flags: readonly string[],
 ): Promise<MachineCopies | string> {
   const { name, address } = member;
-  const ask = () => callAgent(signer, { name, address, hasNode: true }, paths.getFiles, messageOfOrder({ flags }));
+  const ask = () => callAgent(signer, { name, address, hasNode: true }, paths.getFiles, messageOfRequest({ flags }));
   try {
     const { files, contents } = await retrying(ask, askAgainLimitMs);
     const digests = Array.isArray(files) ? (files as readonly FileDigest[]) : [];

@@ -1,5 +1,5 @@
 // Proves that a machine is told of, and gets, only the files of its own processes, whatever it asks for.
-import type { Member, Order } from "@keelson/lifecycle";
+import type { Member, ChangeRequest } from "@keelson/lifecycle";
 import { expect, test } from "vitest";
 import { digestsOf, findFlagFiles } from "../flag-files/find-files.ts";
 import { filesToSend, roleAmong, withFilesOfRole } from "./files-for-machine.ts";
@@ -13,7 +13,7 @@ const all = findFlagFiles(
   (path) => Buffer.from(`content of ${path}`),
 );
 const change = { kind: "reconfigure", flags: {}, ignoredPreflightErrors: [], files: digestsOf(all) } as const;
-const order: Order = { id: "1", direction: "forward", minReadyMs: 0, change };
+const request: ChangeRequest = { id: "1", direction: "forward", minReadyMs: 0, change };
 const members: readonly Member[] = [
   { id: "1", name: "cp", address: "10.0.0.1", isLearner: false, isUp: true },
   { id: "2", name: "third", address: "10.0.0.2", isLearner: false, isUp: true, isStoreOnly: true },
@@ -26,7 +26,7 @@ test.each([
   ["cp", "10.0.0.3", ["/node"]],
   ["worker", "10.0.0.1", ["/node"]],
 ])("%s at %s, which asks for everything, gets %j", (name, address, paths) => {
-  const own = withFilesOfRole(order, roleAmong(members, { name, address, hasNode: true })).change;
+  const own = withFilesOfRole(request, roleAmong(members, { name, address, hasNode: true })).change;
   const offered = own.kind === "reconfigure" ? (own.files ?? []) : [];
   expect(offered.map(({ path }) => path)).toEqual(paths);
   expect(filesToSend(all, offered, ["/keys", "/crl", "/node", "/other"]).map(({ path }) => path)).toEqual(paths);

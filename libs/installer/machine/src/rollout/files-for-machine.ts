@@ -2,7 +2,7 @@
 // learns nothing of a file, not even its digest, unless it runs the process that reads it.
 import { AppError } from "@keelson/base";
 import { readExtraArgs } from "@keelson/components";
-import type { Member, Order, Target } from "@keelson/lifecycle";
+import type { Member, ChangeRequest, Target } from "@keelson/lifecycle";
 import { isFlagOfRole, valueOfFlag } from "../flag-files/file-flags.ts";
 import { type FileDigest, findFlagFiles, type FlagFile } from "../flag-files/find-files.ts";
 import type { MachineRole } from "../settings/machine-settings.ts";
@@ -27,14 +27,14 @@ export function roleAmong(members: readonly Member[], { name, address }: Target)
   return member.isStoreOnly === true ? "store" : "control-plane";
 }
 
-export function withFilesOfRole(order: Order, role: MachineRole): Order {
-  const { change } = order;
-  if (change.kind !== "reconfigure") return order;
+export function withFilesOfRole(request: ChangeRequest, role: MachineRole): ChangeRequest {
+  const { change } = request;
+  if (change.kind !== "reconfigure") return request;
   const files = (change.files ?? []).filter(({ flag }) => isFlagOfRole(flag, role));
-  return { ...order, change: { ...change, files } };
+  return { ...request, change: { ...change, files } };
 }
 
-/** `asked` is the machine's answer, which may be anything. It gets only what its order has `offered`. */
+/** `asked` is the machine's answer, which may be anything. It gets only what its request has `offered`. */
 export function filesToSend(
   all: readonly FlagFile[],
   offered: readonly FileDigest[],

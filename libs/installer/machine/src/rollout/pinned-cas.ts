@@ -1,4 +1,4 @@
-// The CAs whose keys may give this machine orders. `ca.crt` is not enough: machines update it from ConfigMaps, so a user who can
+// The CAs whose keys may give this machine requests. `ca.crt` is not enough: machines update it from ConfigMaps, so a user who can
 // edit those could add a CA. A machine therefore pins its CA once, and follows a rotation only to a CA that a pinned one has
 // cross-signed. A CA counts while it is both pinned and in `ca.crt`.
 import { X509Certificate } from "node:crypto";

@@ -9,7 +9,7 @@ import {
   type ListedMachine,
   lockLost,
   type Member,
-  type Order,
+  type ChangeRequest,
   type RolloutPorts,
   type Target,
 } from "@keelson/lifecycle";
@@ -30,7 +30,7 @@ import { type ClusterLock, lockStoreAt, tryClusterLock } from "../store/cluster-
 import { listMembers } from "../store/membership.ts";
 import { rolloutLockKey } from "../store/rollout-keys.ts";
 import { memberIdText, type StoreAccess, storeAccess, storeCall, withQuorum } from "../store/store-access.ts";
-import { callAgent, messageOfOrder, type Signer, stateIn } from "./agent-client.ts";
+import { callAgent, messageOfRequest, type Signer, stateIn } from "./agent-client.ts";
 import { drain, uncordon } from "./drain.ts";
 import { filesToSend, roleAmong, withFilesOfRole } from "./files-for-machine.ts";
 import { prepareTimeoutMs } from "./limits.ts";
@@ -74,10 +74,10 @@ export function rolloutPorts(files: MachineFiles, inputs: RolloutInputs): Rollou
   };
   // A Node can say anything about itself, so only the store's members decide who gets a control plane's files.
   let members: readonly Member[] = [];
-  const orderFor = async (machine: Target, order: Order): Promise<Order> => {
-    if (order.change.kind !== "reconfigure" || order.change.files === undefined) return order;
+  const requestFor = async (machine: Target, request: ChangeRequest): Promise<ChangeRequest> => {
+    if (request.change.kind !== "reconfigure" || request.change.files === undefined) return request;
     if (members.length === 0) members = await listMembers(store);
-    return withFilesOfRole(order, roleAmong(members, machine));
+    return withFilesOfRole(request, roleAmong(members, machine));
   };
   let acquired: ClusterLock | undefined;
   const lock = (): ClusterLock => must(acquired, "a coordinator acts only under its lock");
@@ -85,10 +85,10 @@ export function rolloutPorts(files: MachineFiles, inputs: RolloutInputs): Rollou
   const confirmLock = async (): Promise<void> => {
     if ((await lock().check()) === "lost") throw lockLost();
   };
-  const perform = async (step: ClusterStep, order: Order): Promise<void> => {
+  const perform = async (step: ClusterStep, request: ChangeRequest): Promise<void> => {
     switch (step.kind) {
       case "prepare":
-        return prepare(call, step.machine, { ...inputs, order: await orderFor(step.machine, order) });
+        return prepare(call, step.machine, { ...inputs, request: await requestFor(step.machine, request) });
       case "back-up":
         return inputs.backUp();
       case "save-rollout":
@@ -117,10 +117,10 @@ export function rolloutPorts(files: MachineFiles, inputs: RolloutInputs): Rollou
     },
     storedRollout: () => readRollout(store),
     machines: () => findMachines(store, withApi),
-    inspect: async (machine, order) =>
-      stateIn(await call(machine, paths.inspect, messageOfOrder({ order: await orderFor(machine, order) }))),
-    start: async (machine, order, attempt) => {
-      const message = messageOfOrder({ order: await orderFor(machine, order), attempt });
+    inspect: async (machine, request) =>
+      stateIn(await call(machine, paths.inspect, messageOfRequest({ order: await requestFor(machine, request) }))),
+    start: async (machine, request, attempt) => {
+      const message = messageOfRequest({ order: await requestFor(machine, request), attempt });
       await confirmLock();
       await call(machine, paths.start, message);
     },
@@ -137,16 +137,17 @@ type Call = (machine: Target, path: string, content: Parameters<typeof callAgent
 async function prepare(
   call: Call,
   machine: Target,
-  { order, packages, flagFiles = [], say }: RolloutInputs & { readonly order: Order },
+  { request, packages, flagFiles = [], say }: RolloutInputs & { readonly request: ChangeRequest },
 ): Promise<void> {
-  const check = (): ReturnType<Call> => call(machine, paths.prepare, messageOfOrder({ order }, prepareTimeoutMs));
+  const check = (): ReturnType<Call> =>
+    call(machine, paths.prepare, messageOfRequest({ order: request }, prepareTimeoutMs));
   try {
     const { needs, needsFiles } = await check();
-    if (order.change.kind === "reconfigure") {
-      const sent = filesToSend(flagFiles, order.change.files ?? [], needsFiles);
+    if (request.change.kind === "reconfigure") {
+      const sent = filesToSend(flagFiles, request.change.files ?? [], needsFiles);
       if (sent.length === 0) return;
       say(`${machine.name}: sending ${sent.map(({ path }) => path).join(", ")}`);
-      await call(machine, paths.putFiles, messageOfOrder({ contents: encodeContents(sent) }));
+      await call(machine, paths.putFiles, messageOfRequest({ contents: encodeContents(sent) }));
       await check();
       return;
     }

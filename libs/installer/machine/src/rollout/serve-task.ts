@@ -1,4 +1,4 @@
-// The agent task that listens for the orders of a rollout, with the serving certificate that the machine has anyway.
+// The agent task that listens for the requests of a rollout, with the serving certificate that the machine has anyway.
 import { createSecureContext } from "node:tls";
 import { createNodeHttpServer } from "@keelson/adapters/http";
 import { certificatesIn, textOf } from "@keelson/pki";
@@ -11,7 +11,7 @@ import { readKubeletPair } from "../pki/worker-certificates.ts";
 import { repeat } from "../repeat.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
 import { prepareTimeoutMs, reloadEveryMs } from "./limits.ts";
-import { orderHandler } from "./order-handler.ts";
+import { requestHandler } from "./request-handler.ts";
 import { pinCas } from "./pinned-cas.ts";
 
 type Context = Pick<AgentContext, "files" | "settings" | "supervisor" | "describe">;
@@ -22,7 +22,7 @@ const firstCertificatePollMs = 500;
 export function serveRollouts(context: Context): RunningTask {
   const { files, settings, supervisor, describe } = context;
   const loadedFiles = digestsOf(findFlagFiles(settings.cluster.extraArgs));
-  const handler = orderHandler({ files, supervisor, describe, name: settings.name, loadedFiles });
+  const handler = requestHandler({ files, supervisor, describe, name: settings.name, loadedFiles });
   let serving: { readonly tls: LivePair; readonly listener: HttpListener } | undefined;
   const close = async (): Promise<void> => {
     const listener = serving?.listener;

@@ -11,7 +11,7 @@ export const paths = {
   challenge: "/v1/challenge",
   /** Asks a control plane for the files that some of its flags name. */
   getFiles: "/v1/get-files",
-  /** Sends the files that an order lists. */
+  /** Sends the files that a request lists. */
   putFiles: "/v1/put-files",
   inspect: "/v1/inspect",
   package: "/v1/package",

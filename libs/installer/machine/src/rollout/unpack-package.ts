@@ -34,7 +34,7 @@ export async function unpackPackage(
   }
 }
 
-/** Before anything restarts: the release must run on this host, and be able to take the next order. */
+/** Before anything restarts: the release must run on this host, and be able to take the next request. */
 export async function checkRelease(files: MachineFiles, release: Release): Promise<void> {
   const command = commandOfRelease(files, release);
   const said = (await run(`${release.version} does not run here`, [...command, "--version"])).trim();

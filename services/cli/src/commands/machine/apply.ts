@@ -1,5 +1,5 @@
 // `keelson machine apply`, which the agent starts.
-import { applyOrder, machineFiles, rootFlag } from "@keelson/machine";
+import { applyChangeRequest, machineFiles, rootFlag } from "@keelson/machine";
 import { flagsHelp } from "@keelson/process";
 import type { Command } from "../../command.ts";
 import { readWords } from "./machine.ts";
@@ -13,7 +13,7 @@ if it does not come up. The agent runs this command.\n\n${flagsHelp(rootFlag)}`,
   run: async (argv, context) => {
     const files = machineFiles(readWords(rootFlag, argv, 0).values.root);
     const say = (text: string): void => context.out(`${new Date().toISOString()} ${text}\n`);
-    const { state, message } = await applyOrder(files, say);
+    const { state, message } = await applyChangeRequest(files, say);
     say(message === undefined ? state : `${state}: ${message}`);
     return state === "done" ? 0 : 1;
   },

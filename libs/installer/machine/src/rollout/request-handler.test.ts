@@ -13,14 +13,14 @@ import { createSupervisor, type ProcessSpec } from "@keelson/supervisor";
 import { expect, onTestFinished, test } from "vitest";
 import { machineFiles } from "../files.ts";
 import { releasesFolder } from "../releases/selection.ts";
-import { callAgent, messageOfOrder, type Signer, stateIn } from "./agent-client.ts";
-import { orderHandler } from "./order-handler.ts";
+import { callAgent, messageOfRequest, type Signer, stateIn } from "./agent-client.ts";
+import { requestHandler } from "./request-handler.ts";
 import { pinCas } from "./pinned-cas.ts";
 import { digestHeader, digestOf, paths, signatureHeader, signClaim } from "./signed-requests.ts";
 
 const machine = { name: "worker-1", address: "127.0.0.1", hasNode: true };
 const change = { kind: "upgrade", version: "9.0.0", digests: {} };
-const message = messageOfOrder({ order: { id: "1", direction: "forward", change } });
+const message = messageOfRequest({ order: { id: "1", direction: "forward", change } });
 const notSigned = "the request is not signed";
 
 const newCa = (): Promise<KeyPair> => createCa("kubernetes", Date.now());
@@ -50,7 +50,7 @@ async function startAgent(...trustedAtFirst: readonly KeyPair[]) {
   const supervisor = createSupervisor(specs, files.layout.processesFile);
   const listener = await createNodeHttpServer().listen(
     { address: `${machine.address}:0`, tls: { ...serving, ca: ca.certificate } },
-    orderHandler({ files, supervisor, describe: () => expect.unreachable(), name: machine.name }),
+    requestHandler({ files, supervisor, describe: () => expect.unreachable(), name: machine.name }),
   );
   onTestFinished(async () => {
     await listener.close(0);
@@ -86,7 +86,7 @@ test("only the CA's key kills a process, only one that can lead, and not its res
   await supervisor.act("start", "store");
   const pids = () => supervisor.states().map(({ pid }) => pid);
   const [store, apiserver] = pids();
-  const kill = (by: KeyPair, pid: unknown) => callAgent(signer(by), machine, paths.kill, messageOfOrder({ pid }));
+  const kill = (by: KeyPair, pid: unknown) => callAgent(signer(by), machine, paths.kill, messageOfRequest({ pid }));
 
   for (const stranger of [serving, second]) await expect(kill(stranger, store)).rejects.toThrow(notSigned);
   await expect(callAgent(signer(serving), machine, paths.processes, message)).rejects.toThrow(notSigned);
@@ -103,7 +103,7 @@ test("a held process restarts when the hold is ended or runs out, and a store me
   await supervisor.act("start", "store");
   await supervisor.act("start", "scheduler");
   const scheduler = () => supervisor.states()[1];
-  const call = (path: string, body: object) => callAgent(signer(ca), machine, path, messageOfOrder(body));
+  const call = (path: string, body: object) => callAgent(signer(ca), machine, path, messageOfRequest(body));
   await expect(call(paths.kill, { pid: supervisor.states()[0]?.pid, holdMs: 1 })).rejects.toThrow("kept down");
   await expect(call(paths.kill, { pid: scheduler()?.pid, holdMs: 1e9 })).rejects.toThrow("kept down");
 

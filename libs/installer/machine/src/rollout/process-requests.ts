@@ -1,4 +1,4 @@
-// The agent's side of `keelson kill leader` and `keelson chaos drill`: it lists its processes, and kills one. order-handler.ts
+// The agent's side of `keelson kill leader` and `keelson chaos drill`: it lists its processes, and kills one. request-handler.ts
 // calls this only for a request that the cluster CA's key has signed.
 import { AppError } from "@keelson/base";
 import type { ProcessKind } from "@keelson/supervisor";

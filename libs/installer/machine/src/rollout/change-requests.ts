@@ -1,8 +1,15 @@
-// What this machine does with the orders of a rollout. The decisions are in `@keelson/lifecycle`.
+// What this machine does with the requests of a rollout. The decisions are in `@keelson/lifecycle`.
 import { existsSync } from "node:fs";
 import { productVersion } from "@keelson/base";
 import { architectureHere } from "@keelson/images";
-import { carryOut, fulfils, type Job, type MachineState, type Order, type OrderFacts } from "@keelson/lifecycle";
+import {
+  carryOut,
+  fulfils,
+  type Job,
+  type MachineState,
+  type ChangeRequest,
+  type ChangeFacts,
+} from "@keelson/lifecycle";
 import type { MachineFiles } from "../files.ts";
 import type { FileDigest } from "../flag-files/find-files.ts";
 import { lifecyclePorts } from "../lifecycle/lifecycle-ports.ts";
@@ -12,7 +19,7 @@ import { loadSettings } from "../settings/machine-settings.ts";
 import type { AgentContext } from "../task.ts";
 import { withFlags } from "./flags-for-machine.ts";
 import { latestJob, runJob } from "./job.ts";
-import { discardReceivedFiles, fileStepsOf, hasStaleFiles, receivedFiles } from "./order-files.ts";
+import { discardReceivedFiles, fileStepsOf, hasStaleFiles, receivedFiles } from "./request-files.ts";
 import { checkRelease } from "./unpack-package.ts";
 
 type Agent = Pick<AgentContext, "files" | "supervisor"> & { readonly loadedFiles?: readonly FileDigest[] };
@@ -25,25 +32,25 @@ type Needs = {
   readonly needsFiles?: readonly string[];
 };
 
-export function inspect({ files, supervisor, loadedFiles = [] }: Agent, order: Order): MachineState {
+export function inspect({ files, supervisor, loadedFiles = [] }: Agent, request: ChangeRequest): MachineState {
   // Read first: what a job has changed is complete once it has ended.
   const job = latestJob(files);
-  const facts = { ...orderFacts(files), hasStaleFiles: hasStaleFiles(files, order, loadedFiles) };
+  const facts = { ...changeFacts(files), hasStaleFiles: hasStaleFiles(files, request, loadedFiles) };
   return {
     version: productVersion,
     architecture: facts.architecture,
-    isDone: fulfils(order, facts, ownRelease(files)),
+    isDone: fulfils(request, facts, ownRelease(files)),
     failing: supervisor.states().flatMap(({ name, ready, stopped }) => (ready || stopped ? [] : name)),
     ...(job !== undefined && { job }),
   };
 }
 
 /** Checks all that can be checked without a restart. */
-export async function prepare(files: MachineFiles, order: Order): Promise<Needs> {
-  const { change } = order;
-  const { settings, architecture } = orderFacts(files);
+export async function prepare(files: MachineFiles, request: ChangeRequest): Promise<Needs> {
+  const { change } = request;
+  const { settings, architecture } = changeFacts(files);
   if (change.kind === "reconfigure") {
-    const { contents, missing } = receivedFiles(files, order);
+    const { contents, missing } = receivedFiles(files, request);
     if (missing.length > 0) return { needsFiles: missing };
     const ports = lifecyclePorts(files, {
       say: () => undefined,
@@ -60,17 +67,17 @@ export async function prepare(files: MachineFiles, order: Order): Promise<Needs>
 }
 
 /** `keelson machine apply`. */
-export function applyOrder(files: MachineFiles, say: (text: string) => void): Promise<Job> {
-  return runJob(files, async (order) => {
-    const ports = lifecyclePorts(files, { say, ...fileStepsOf(files, order, say) });
-    const result = await carryOut(ports, order, orderFacts(files));
+export function applyChangeRequest(files: MachineFiles, say: (text: string) => void): Promise<Job> {
+  return runJob(files, async (request) => {
+    const ports = lifecyclePorts(files, { say, ...fileStepsOf(files, request, say) });
+    const result = await carryOut(ports, request, changeFacts(files));
     // They may hold keys. A coordinator that goes on later sends them again.
     discardReceivedFiles(files);
     return result;
   });
 }
 
-function orderFacts(files: MachineFiles): OrderFacts {
+function changeFacts(files: MachineFiles): ChangeFacts {
   return {
     settings: loadSettings(files.settings),
     release: currentRelease(files),

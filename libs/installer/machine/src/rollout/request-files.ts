@@ -1,10 +1,10 @@
-// A machine's side of the files that `keelson reconfigure --all` distributes. An order lists their digests. The machine
+// A machine's side of the files that `keelson reconfigure --all` distributes. A request lists their digests. The machine
 // receives the contents that it lacks before any machine restarts, and its job installs them.
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { AppError } from "@keelson/base";
-import type { Order } from "@keelson/lifecycle";
+import type { ChangeRequest } from "@keelson/lifecycle";
 import type { MachineFiles } from "../files.ts";
 import { digestOfFile, digestOnDisk, type FileContents, type FileDigest } from "../flag-files/find-files.ts";
 import { installFiles, putBackFiles } from "../flag-files/install-files.ts";
@@ -14,8 +14,8 @@ import type { MachineInputs } from "../lifecycle/machine-steps.ts";
 const receivedFolder = ({ layout }: MachineFiles): string => layout.data("received-files");
 const journalsFolder = ({ layout }: MachineFiles): string => layout.data("replaced-files");
 
-/** Returns the order's files that this machine does not have as it should. */
-function outdatedFiles({ change }: Order): readonly FileDigest[] {
+/** Returns the rollout's files that are missing here, or have another digest. */
+function outdatedFiles({ change }: ChangeRequest): readonly FileDigest[] {
   return (change.kind === "reconfigure" ? (change.files ?? []) : []).filter(({ path, digest, mayDiffer }) => {
     const present = digestOnDisk(path);
     return mayDiffer ? present === "" : present !== digest;
@@ -31,11 +31,11 @@ export function receiveFiles(files: MachineFiles, contents: FileContents): void 
 /** Returns the contents for the outdated files, and the paths of those that have not been received. */
 export function receivedFiles(
   files: MachineFiles,
-  order: Order,
+  request: ChangeRequest,
 ): { readonly contents: FileContents; readonly missing: readonly string[] } {
   const contents = new Map<string, Buffer>();
   const missing: string[] = [];
-  for (const { path, digest } of outdatedFiles(order)) {
+  for (const { path, digest } of outdatedFiles(request)) {
     const received = join(receivedFolder(files), basename(digest));
     if (existsSync(received)) contents.set(path, Buffer.from(readFileSync(received, "utf8"), "base64"));
     else missing.push(path);
@@ -48,29 +48,29 @@ export function discardReceivedFiles(files: MachineFiles): void {
 }
 
 /**
- * Tells whether the machine has to restart for the order's files. `loaded` are the files as they were when the agent
+ * Tells whether the machine has to restart for the request's files. `loaded` are the files as they were when the agent
  * started: on the machine where a file was edited, the disk has the new content while the processes still use the old.
  */
-export function hasStaleFiles(files: MachineFiles, order: Order, loaded: readonly FileDigest[]): boolean {
-  const { change, direction } = order;
+export function hasStaleFiles(files: MachineFiles, request: ChangeRequest, loaded: readonly FileDigest[]): boolean {
+  const { change, direction } = request;
   if (change.kind !== "reconfigure") return false;
-  if (direction === "back") return existsSync(journalOf(files, order));
+  if (direction === "back") return existsSync(journalOf(files, request));
   const isLoaded = ({ path, digest, mayDiffer }: FileDigest): boolean =>
     mayDiffer || loaded.some((file) => file.path === path && file.digest === digest);
-  return outdatedFiles(order).length > 0 || !(change.files ?? []).every(isLoaded);
+  return outdatedFiles(request).length > 0 || !(change.files ?? []).every(isLoaded);
 }
 
 /** Returns the two steps of the job's plan that concern files. */
 export function fileStepsOf(
   files: MachineFiles,
-  order: Order,
+  request: ChangeRequest,
   say: (text: string) => void,
 ): Pick<MachineInputs, "installFiles" | "putBackFiles"> {
-  const journal = journalOf(files, order);
+  const journal = journalOf(files, request);
   const putBack = (): void => putBackFiles(journal);
-  if (order.direction === "back") return { installFiles: putBack };
+  if (request.direction === "back") return { installFiles: putBack };
   const install = (): void => {
-    const { contents, missing } = receivedFiles(files, order);
+    const { contents, missing } = receivedFiles(files, request);
     if (missing.length > 0) throw new AppError("machine.not-now", `${missing.join(", ")} changed during the rollout`);
     // Only the latest rollout can be rolled back.
     for (const other of entriesOf(journalsFolder(files))) if (other !== journal) rmSync(other);
@@ -79,6 +79,6 @@ export function fileStepsOf(
   return { installFiles: install, putBackFiles: putBack };
 }
 
-function journalOf(files: MachineFiles, { id }: Order): string {
+function journalOf(files: MachineFiles, { id }: ChangeRequest): string {
   return join(journalsFolder(files), `${encodeURIComponent(id)}.json`);
 }

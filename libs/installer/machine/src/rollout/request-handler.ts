@@ -1,7 +1,7 @@
 // The agent's side of the protocol. Until a request's signature is verified, it only gets a challenge, and its body is not read.
 import { randomBytes } from "node:crypto";
 import { AppError, messageOf, text, utf8 } from "@keelson/base";
-import type { Order } from "@keelson/lifecycle";
+import type { ChangeRequest } from "@keelson/lifecycle";
 import { certificatesIn } from "@keelson/pki";
 import type { HttpHandler, HttpRequest } from "@keelson/ports";
 import { decodeContents, digestsOf, encodeContents, type FileDigest, findFlagFiles } from "../flag-files/find-files.ts";
@@ -9,20 +9,20 @@ import { loadSettings } from "../settings/machine-settings.ts";
 import type { AgentContext } from "../task.ts";
 import { requireNoJob, startJob } from "./job.ts";
 import { crossSignedCasMax, filesMessageBytesMax, messageBytesMax } from "./limits.ts";
-import { receiveFiles } from "./order-files.ts";
-import { inspect, prepare } from "./own-orders.ts";
+import { receiveFiles } from "./request-files.ts";
+import { inspect, prepare } from "./change-requests.ts";
 import { acceptedCas, followCrossSigned, pinnedCasFile } from "./pinned-cas.ts";
-import { endHold, killProcess, listProcesses } from "./process-orders.ts";
+import { endHold, killProcess, listProcesses } from "./process-requests.ts";
 import { digestHeader, digestOf, isSignedClaim, paths, signatureHeader } from "./signed-requests.ts";
 import { unpackPackage } from "./unpack-package.ts";
 
-export type OrderContext = Pick<AgentContext, "files" | "supervisor" | "describe"> & {
+export type RequestContext = Pick<AgentContext, "files" | "supervisor" | "describe"> & {
   readonly name: string;
   /** The files that flags name, as they were when the agent started. */
   readonly loadedFiles?: readonly FileDigest[];
 };
 
-export function orderHandler(context: OrderContext): HttpHandler {
+export function requestHandler(context: RequestContext): HttpHandler {
   const { files, name } = context;
   let challenge = newChallenge();
   let isUnpacking = false;
@@ -76,7 +76,7 @@ export function orderHandler(context: OrderContext): HttpHandler {
 
 /** Each request has those fields that its path needs. */
 type Message = {
-  readonly order: Order;
+  readonly order: ChangeRequest;
   readonly attempt?: string;
   readonly pid?: number;
   readonly holdMs?: number;
@@ -86,8 +86,8 @@ type Message = {
   readonly contents?: Readonly<Record<string, string>>;
 };
 
-async function route(context: OrderContext, path: string, message: Message): Promise<object> {
-  const { order, attempt = "", flags = [], contents = {} } = message;
+async function route(context: RequestContext, path: string, message: Message): Promise<object> {
+  const { order: request, attempt = "", flags = [], contents = {} } = message;
   switch (path) {
     case paths.getFiles: {
       // Only a control plane's flags count, and only the files that they name: the caller cannot choose a path.
@@ -100,11 +100,11 @@ async function route(context: OrderContext, path: string, message: Message): Pro
       receiveFiles(context.files, decodeContents(contents));
       return {};
     case paths.inspect:
-      return inspect(context, order);
+      return inspect(context, request);
     case paths.prepare:
-      return prepare(context.files, order);
+      return prepare(context.files, request);
     case paths.start:
-      await startJob(context.files, order, attempt);
+      await startJob(context.files, request, attempt);
       return {};
     case paths.processes:
       return listProcesses(context);
