@@ -82,7 +82,7 @@ It names the backups and the other objects that still have an erased value. The 
 });
 
 /**
- * The server plans anew when it erases. While the question was open, the object may have been deleted, or a rollout or a
+ * The server plans again when it erases. While the question was open, the object may have been deleted, or a rollout or a
  * restore may have left a copy of the store. Throws AppError `cli.not-confirmed` if that would be erased too.
  */
 export function requireNothingMore(shown: ErasurePlan, now: ErasurePlan): void {
