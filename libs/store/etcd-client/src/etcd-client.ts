@@ -1,5 +1,5 @@
-// The API server's store client: reads at a revision, writes conditional on the revision they replace, and resumable
-// watches. A write returns its true outcome or throws `store.uncertain`; see transactions.ts.
+// The store's client for components and commands: reads at a revision, writes conditional on the revision they replace, and
+// resumable watches. A write returns its true outcome or throws `store.uncertain`; see transactions.ts.
 import { AppError, emptyBytes, must, prefixEnd, utf8 } from "@keelson/base";
 import type { RpcChannel, Scope, Telemetry } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";

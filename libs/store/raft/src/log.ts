@@ -165,10 +165,6 @@ export class RaftLog {
     return entries;
   }
 
-  get hasUnsubmitted(): boolean {
-    return this.#submitted < this.lastIndex;
-  }
-
   stableTo(index: number): void {
     if (index > this.#stable) this.#stable = Math.min(index, this.#submitted);
   }
