@@ -28,7 +28,9 @@ test("forget on one control plane reaches the files of both", { timeout: 600_000
   await eventually("the inventory of cp-2", async () => (await forget("--dry-run")).includes(`${copy} on cp-2`));
   for (const { root } of [cp1, cp2]) expect(searchFiles([root], [value])).not.toEqual([]);
 
-  expect(await forget("--yes")).toMatch(/^erased:[^]*These backups still have[^]*backups\/keelson-\S+\.enc on cp-2/);
+  expect(await forget("--yes")).toMatch(
+    /^erased:[^]*These backups may still have[^]*backups\/keelson-\S+\.enc on cp-2/,
+  );
   expect(existsSync(copy)).toBe(false);
   for (const { root } of [cp1, cp2]) expect(searchFiles([root], [value])).toEqual([]);
 });

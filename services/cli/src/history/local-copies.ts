@@ -14,16 +14,15 @@ export type LocalCopies = {
   readonly hasRelayStream: boolean;
 };
 
-/** Those that may have a version of an object that was first written at `sinceMs`. */
-export function findLocalCopies(dataDir: string, sinceMs: number): LocalCopies {
+/** A replaced store has another history, so it may have an object of any name, whatever its age. */
+export function findLocalCopies(dataDir: string): LocalCopies {
   const layout = layoutOf(dataDir);
   const folder = dirname(layout.data("store-1"));
   const safetyCopies = (existsSync(folder) ? readdirSync(folder) : [])
     .filter((name) => /^store-\d+\.before-/.test(name))
     .map((name) => join(folder, name))
     // The restore has renamed the folder, which is the last change of its inode.
-    .map((path) => ({ machine: "", path, atMs: Math.round(statSync(path).ctimeMs) }))
-    .filter(({ atMs }) => atMs >= sinceMs);
+    .map((path) => ({ machine: "", path, atMs: Math.round(statSync(path).ctimeMs) }));
   const location = readLocalBackupSettings(dataDir)?.location;
   return {
     safetyCopies,

@@ -44,7 +44,7 @@ export function remainderLines({ copies, isComplete, backups, object }: Erasure)
     ...(isComplete || !wasSearched ? [] : ["The search for copies was incomplete: there may be others."]),
     ...(backups.length === 0
       ? []
-      : ["These backups still have the earlier versions:", ...backups.flatMap(backupLines)]),
+      : ["These backups may still have the earlier versions:", ...backups.flatMap(backupLines)]),
     "Backups and exports that you made yourself are not erased. If a value has leaked, revoke it.",
   ];
 }

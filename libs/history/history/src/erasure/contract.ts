@@ -28,8 +28,6 @@ export type ErasurePlan = {
   readonly object: string;
   /** If so, its current version is kept. */
   readonly exists: boolean;
-  /** When the earliest version was written; 0 if that was before the history began. */
-  readonly sinceMs: number;
   /** The objects that it controls or controlled, by resource. Their earlier versions are erased too. */
   readonly owned: Readonly<Record<string, number>>;
   /** The number of pods whose logs are erased. */
@@ -38,7 +36,7 @@ export type ErasurePlan = {
   readonly formerRevisions: readonly FormerRevision[];
   /** They are removed. */
   readonly safetyCopies: readonly SafetyCopy[];
-  /** They keep the erased versions. */
+  /** They may keep the erased versions. */
   readonly backups: readonly BackupPlace[];
   readonly copies: readonly Copy[];
   /** False if a limit ended the search for copies, or the caller may not read everything. */

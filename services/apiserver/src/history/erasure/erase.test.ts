@@ -150,15 +150,10 @@ it("erases all Secrets of a namespace at once, also deleted ones, and no others"
   await expect(forget("pods", "&all=true")).rejects.toThrow(/^400: with all, object must be secrets or configmaps/);
 });
 
-it("names the backups that are younger than the object, and waits for the removal of a safety copy", async () => {
+it("names the backups, also those older than the object, and waits for the removal of a safety copy", async () => {
   await write("POST", "/api/v1/nodes", { metadata: { name: "cp-1" } });
   await write("POST", secrets, { metadata: { name: "db" } });
-  const { sinceMs } = await forget("secret/db", "&dryRun=true");
-  const [old, young] = [sinceMs - 3_600_000, sinceMs + 1];
-  const files = [
-    { name: "old.enc", atMs: old },
-    { name: "young.enc", atMs: young },
-  ];
+  const files = [{ name: "old.enc", atMs: -3_600_000 }];
   const inventoryOf = (machine: string): BackupInventory => ({
     safetyCopies: files.map(({ name, atMs }) => ({ machine, path: `/copies/${name}`, atMs })),
     backups: [{ kind: "single", location: "/backups", machine, files }],
@@ -166,10 +161,10 @@ it("names the backups that are younger than the object, and waits for the remova
   for (const machine of ["cp-1", "has-left"])
     await test.store.create(backupInventoriesPrefix + machine, utf8(JSON.stringify(inventoryOf(machine))));
   const { backups, safetyCopies, revision } = await forget("secret/db");
-  expect(backups).toEqual([{ kind: "single", location: "/backups", machine: "cp-1", files: files.slice(1) }]);
-  expect(safetyCopies).toEqual([{ machine: "cp-1", path: "/copies/young.enc", atMs: young }]);
+  expect(backups).toEqual([{ kind: "single", location: "/backups", machine: "cp-1", files }]);
+  expect(safetyCopies).toEqual([{ machine: "cp-1", path: "/copies/old.enc", atMs: -3_600_000 }]);
   expect(await askHistory(test, `erasures?revision=${revision}`, { method: "POST" })).toMatchObject({
-    pending: [{ place: "/copies/young.enc on cp-1" }],
+    pending: [{ place: "/copies/old.enc on cp-1" }],
   });
 });
 

@@ -11,6 +11,3 @@ export const kubeletsAtOnce = 16;
 export const erasuresPerPage = 2_000;
 /** The latest changes of a pod's name that are read for the nodes on which it ran. */
 export const podDeletionsMax = 16;
-
-/** A backup counts as having a version if it is at most this much older, because two machines' clocks are compared. */
-export const clockMarginMs = 60_000;

@@ -17,7 +17,7 @@ import { answers, type ErasedLogs, findLogs } from "@keelson/logs";
 import type { LogStore } from "@keelson/ports";
 import { erasuresPrefix } from "@keelson/wire";
 import { badParameter, type HistoryRequest } from "../history-request.ts";
-import { backupsSince } from "./backups.ts";
+import { publishedBackups } from "./backups.ts";
 import { erasuresPerPage, podDeletionsMax } from "./limits.ts";
 import type { PodOnNode } from "./pod-logs.ts";
 
@@ -47,8 +47,8 @@ async function planForResource(request: HistoryRequest): Promise<ErasureSteps> {
   if (!(await request.reader.mayRead(resource)))
     throw new AppError("history.forbidden", `you may not list ${resourceName(resource)}, and so not erase their past`);
   const plan = {
-    ...{ object: resourceName(resource), exists: true, sinceMs: 0, owned: {}, pods: 0, formerRevisions: [] },
-    ...(await backupsSince(request, 0)),
+    ...{ object: resourceName(resource), exists: true, owned: {}, pods: 0, formerRevisions: [] },
+    ...(await publishedBackups(request)),
     ...{ copies: [], isComplete: false, hasAllOwned: true },
   };
   const erasures = [{ key: keyOfRef(resource), replacement: replacementOf(resource, type, { root: "", nodes: [] }) }];
@@ -86,17 +86,15 @@ async function planForObject(request: HistoryRequest, logStores: readonly LogSto
     resourceName,
   );
 
-  const first = [...reader.index.changesOf(rootKey)].at(-1);
-  const sinceMs = first?.type === "create" ? first.timeMs : 0;
   const plan: ErasurePlan = {
-    ...{ object: displayName(root), exists, sinceMs, pods: pods.length, hasAllOwned: scope.isComplete },
+    ...{ object: displayName(root), exists, pods: pods.length, hasAllOwned: scope.isComplete },
     owned: Object.fromEntries(owned.entries().map(([resource, { length }]) => [resource, length])),
     formerRevisions: scope.formerRevisions.map(({ ref, object }) => ({
       ref: plainRef(ref),
       uid: textAt(object, "metadata", "uid"),
       resourceVersion: textAt(object, "metadata", "resourceVersion"),
     })),
-    ...(await backupsSince(request, sinceMs)),
+    ...(await publishedBackups(request)),
     ...(await findCopies(reader, root, { ...scope, isDryRun: request.flag("dryRun") })),
   };
   const workload = { namespace: root.namespace, name: displayName(root) };

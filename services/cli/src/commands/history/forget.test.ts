@@ -5,7 +5,7 @@ import { requireNothingMore } from "./forget.ts";
 
 const copy = { machine: "cp-1", path: "/var/lib/keelson/before-rollout.db", atMs: 1 };
 const shown: ErasurePlan = {
-  ...{ object: "secret/db", exists: true, sinceMs: 0, owned: {}, pods: 0, formerRevisions: [] },
+  ...{ object: "secret/db", exists: true, owned: {}, pods: 0, formerRevisions: [] },
   ...{ safetyCopies: [copy], backups: [], copies: [], isComplete: true, hasAllOwned: true },
 };
 

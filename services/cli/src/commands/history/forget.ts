@@ -47,7 +47,7 @@ It names the backups and the other objects that still have an erased value. The 
 
     const askPlan = () => connection.call<ErasurePlan>("POST", "erasures", { ...query, dryRun: true });
     const planned = await askPlan();
-    const local = dataDir === undefined ? undefined : localCopies?.findLocalCopies(dataDir, planned.sinceMs);
+    const local = dataDir === undefined ? undefined : localCopies?.findLocalCopies(dataDir);
     const plan = withLocal(planned, local);
     if (values["dry-run"]) {
       print(output, plan, ["This would erase:", ...scopeLines(plan), ...remainderLines(plan)]);
