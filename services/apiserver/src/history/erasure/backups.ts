@@ -7,6 +7,10 @@ import type { ObjectStore } from "../../storage/object-store.ts";
 
 type Sources = { readonly store: EtcdClient; readonly objects: ObjectStore };
 
+const nodesPrefix = "/registry/minions/";
+/** The agent of a machine sets it on its Node. */
+const machineReportAnnotation = "keelson.dev/machine-report";
+
 /**
  * Any of them may have a version of any object, whatever its age: an earlier object of the same name may have been lost in a
  * restore, or have expired from the history.
@@ -15,7 +19,7 @@ export async function publishedBackups({ store, objects }: Sources): Promise<Bac
   const { from, end } = prefixRange(backupInventoriesPrefix);
   // A machine that has left the cluster leaves its key behind.
   const inventories = (await store.range(from, end)).entries
-    .filter(({ key }) => objects.cached(`/registry/minions/${text(key.subarray(from.length))}`) !== undefined)
+    .filter(({ key }) => objects.cached(nodesPrefix + text(key.subarray(from.length))) !== undefined)
     .map(inventoryIn);
   const places = inventories.flatMap(({ backups }) => backups);
   // Every control plane lists a location in S3.
@@ -26,15 +30,38 @@ export async function publishedBackups({ store, objects }: Sources): Promise<Bac
   };
 }
 
-/** The machines that still list a safety copy which they were asked to remove. */
+/** The control planes that have not shown that they are without a safety copy. */
 export async function pendingRemovals(sources: Sources): Promise<readonly PendingPlace[]> {
-  const pending: PendingPlace[] = [];
+  // In this order, a control plane that publishes between the two reads is still seen by one of them.
+  const pending = [...(await withoutInventory(sources))];
   for (const copy of (await publishedBackups(sources)).safetyCopies) {
     const { key, replacement } = removalOf(copy);
     const { entry } = await sources.store.get(erasuresPrefix + key);
-    if (entry === undefined || !equalBytes(entry.value, replacement)) continue;
-    const reason = "the machine has not removed it yet. It does so when its agent runs";
-    pending.push({ place: `${copy.path} on ${copy.machine}`, reason, isStuck: false });
+    const isAsked = entry !== undefined && equalBytes(entry.value, replacement);
+    // The machine has published it late, or has meanwhile made an encrypted backup of a restore's folder.
+    const reason = isAsked
+      ? "the machine has not removed it yet. It does so when its agent runs"
+      : "the machine has listed it only after the erasure";
+    pending.push({ place: `${copy.path} on ${copy.machine}`, reason, isStuck: !isAsked });
+  }
+  return pending;
+}
+
+/** A control plane or a standby has a store member of its Node's name. The Nodes of a fork or a recording have none. */
+async function withoutInventory({ store, objects }: Sources): Promise<readonly PendingPlace[]> {
+  const machines = objects
+    .cachedBelow(nodesPrefix)
+    .filter(({ metadata }) => metadata.annotations?.[machineReportAnnotation] !== undefined);
+  if (machines.length === 0 || store.members === undefined) return [];
+  const members = await store.members();
+  if (members.length === 0)
+    return [{ place: "the control planes", reason: "they could not be listed", isStuck: false }];
+  const pending: PendingPlace[] = [];
+  for (const { name } of members) {
+    if (!machines.some(({ metadata }) => metadata.name === name)) continue;
+    if ((await store.get(backupInventoriesPrefix + name, { keysOnly: true })).entry !== undefined) continue;
+    const reason = "the machine has not listed them. It does so when it is upgraded and its agent runs";
+    pending.push({ place: `the copies of the store on ${name}`, reason, isStuck: false });
   }
   return pending;
 }

@@ -168,6 +168,20 @@ it("names the backups, also those older than the object, and waits for the remov
   });
 });
 
+it("waits for a control plane that has published no inventory, and reports a copy that it lists late", async () => {
+  const annotations = { "keelson.dev/machine-report": "{}" };
+  for (const name of ["cp-1", "worker"]) await write("POST", "/api/v1/nodes", { metadata: { name, annotations } });
+  Object.assign(test.store, { members: () => Promise.resolve([{ name: "cp-1" }, { name: "store-only" }]) });
+  await write("POST", secrets, { metadata: { name: "db" } });
+  const { revision } = await forget("secret/db");
+  const ask = () => askHistory(test, `erasures?revision=${revision}`, { method: "POST" });
+  expect(await ask()).toMatchObject({ pending: [{ place: "the copies of the store on cp-1", isStuck: false }] });
+
+  const inventory: BackupInventory = { safetyCopies: [{ machine: "cp-1", path: "/late.db", atMs: 1 }], backups: [] };
+  await test.store.create(`${backupInventoriesPrefix}cp-1`, utf8(JSON.stringify(inventory)));
+  expect(await ask()).toMatchObject({ pending: [{ place: "/late.db on cp-1", isStuck: true }] });
+});
+
 it("no query takes an erased version for an object", async () => {
   await write("POST", deployments, deploymentWith(leaked));
   const { revision } = await askHistory<{ revision: number }>(test, "revisions/now");
