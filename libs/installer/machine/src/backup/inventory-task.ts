@@ -1,7 +1,7 @@
 // A control plane's part in `keelson forget`. It publishes which backups and safety copies it has, and removes the safety
 // copies that an erasure names. It never removes a backup.
 import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { type BackupLocation, listBackups, openStorage } from "@keelson/backup";
 import { AppError, equalBytes, prefixEnd, text, utf8 } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
@@ -31,7 +31,7 @@ export function keepBackupInventory(context: AgentContext): RunningTask | undefi
   // A listing of S3 costs money, so it is repeated only after a backup's run or a change of the settings.
   let listed: { readonly revisions: string; readonly backups: readonly BackupPlace[] } | undefined;
   const step = async (channel: RpcChannel, signal: AbortSignal): Promise<void> => {
-    for (const copy of safetyCopiesOf(files, settings.name))
+    for (const copy of removableCopiesOf(files, settings.name))
       if (await isRemovalAsked(channel, copy)) rmSync(copy.path, { recursive: true, force: true });
     const { kvs } = await channel.unary(KV.Range, { key: backupKeys, rangeEnd: prefixEnd(backupKeys) }, storeCall);
     const others = kvs.filter((kv) => !text(kv.key).startsWith(backupInventoriesPrefix));
@@ -58,21 +58,27 @@ export function keepBackupInventory(context: AgentContext): RunningTask | undefi
   };
 }
 
-/** What a rollout and a restore leave behind. A restore that is under way still needs its folder to roll back. */
-function safetyCopiesOf(files: MachineFiles, machine: string): readonly SafetyCopy[] {
+/** What a rollout and a restore leave behind. */
+export function safetyCopiesOf(files: MachineFiles, machine: string): readonly SafetyCopy[] {
   const { dataDir } = files.layout;
   const below = (folder: string, pattern: RegExp): readonly string[] =>
     (existsSync(folder) ? readdirSync(folder) : [])
       .filter((name) => pattern.test(name))
       .map((name) => join(folder, name));
   const folders = below(dataDir, /^before-keelson-/);
-  // Read after the listing: a restore records its operation before it moves the store.
-  const isSettled = loadSettings(files.settings).operation === undefined;
   const paths = [join(dataDir, rolloutCopyName), ...below(defaultBackupDirectory(files), /^before-restore-.*\.enc$/)];
-  return [...paths, ...(isSettled ? folders : [])].flatMap((path) => {
+  return [...paths, ...folders].flatMap((path) => {
     const stats = statSync(path, { throwIfNoEntry: false });
     return stats === undefined ? [] : { machine, path, atMs: Math.round(stats.mtimeMs) };
   });
+}
+
+/** A restore that is under way still needs its folder to roll back. */
+export function removableCopiesOf(files: MachineFiles, machine: string): readonly SafetyCopy[] {
+  const copies = safetyCopiesOf(files, machine);
+  // Read after the listing: a restore records its operation before it moves the store.
+  const checkpoint = loadSettings(files.settings).operation?.checkpoint;
+  return copies.filter(({ path }) => basename(path) !== checkpoint);
 }
 
 /** The reset of a superseded control plane has saved its store, which may have writes that the cluster lacks. */
