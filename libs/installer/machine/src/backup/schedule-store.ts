@@ -23,6 +23,8 @@ export type RunResult = {
   /** By that machine's clock. */
   readonly endedAtMs: number;
   readonly message: string;
+  /** Absent in a result of release 0.8 or earlier. */
+  readonly isEncrypted?: boolean;
 };
 
 export type RunRecord = {

@@ -2,6 +2,7 @@
 import type { BackupLocation } from "@keelson/backup";
 import type { StoreEntry, StoreWrite } from "@keelson/etcd-client";
 import { expect, test } from "vitest";
+import { awaitedBackupIn } from "./first-backup.ts";
 import { pollMs } from "./limits.ts";
 import { type BackupSchedule, type ScheduleClient, ScheduleStore } from "./schedule-store.ts";
 import { BackupScheduler, type RunOutcome } from "./scheduler.ts";
@@ -25,7 +26,11 @@ class Cluster {
   readonly runs: string[] = [];
   readonly client: ScheduleClient = {
     get: (key) => Promise.resolve({ entry: this.entries.get(key), revision: this.#revision }),
-    range: () => Promise.reject(new Error("a scheduler reads single keys")),
+    range: (from, end) => {
+      const isInRange = ({ key }: StoreEntry) => Buffer.compare(from, key) <= 0 && Buffer.compare(key, end) < 0;
+      const entries = [...this.entries.values()].filter(isInRange);
+      return Promise.resolve({ entries, revision: this.#revision, count: entries.length });
+    },
     create: (key, value) => this.#swap(key, value, 0),
     update: (key, value, revision) => this.#swap(key, value, revision),
     delete: (key, revision) => this.#swap(key, undefined, revision),
@@ -181,6 +186,27 @@ test("an earlier release's schedule without a passphrase gets the cluster's, and
   expect(agent.warnings()).toEqual([expect.stringContaining("pki/backup-passphrase")]);
   await cluster.store.write({ id: "plain", everyMs: hourMs, keep: 1, location: bucket, isPlain: true });
   expect((await cluster.store.read())?.passphrase).toBeUndefined();
+});
+
+test("the erasure of plain Secrets waits for an encrypted backup, which is taken at once", async () => {
+  const cluster = new Cluster();
+  const agent = cluster.agent("a");
+  await cluster.schedule(bucket);
+  await cluster.pass(0.1, agent);
+  cluster.defaultSchedule = usual;
+  expect(cluster.runs).toHaveLength(1);
+  expect(await awaitedBackupIn(cluster.store)).toContain("scheduled backup");
+  await cluster.pass(0.1, agent);
+  expect(cluster.runs).toHaveLength(2);
+  expect(await awaitedBackupIn(cluster.store)).toBeUndefined();
+});
+
+test("a plain backup allows that erasure if the operator has asked for plain ones", async () => {
+  const cluster = new Cluster();
+  await cluster.store.write({ id: "plain", everyMs: hourMs, keep: 1, location: bucket, isPlain: true });
+  expect(await awaitedBackupIn(cluster.store)).toContain("scheduled backup");
+  await cluster.pass(0.1, cluster.agent("a"));
+  expect(await awaitedBackupIn(cluster.store)).toBeUndefined();
 });
 
 test("the default stands in for a schedule that was sealed with other keys", async () => {

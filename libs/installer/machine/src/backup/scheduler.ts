@@ -79,7 +79,7 @@ export class BackupScheduler {
 
     if (this.#active === undefined) {
       if (unchangedMs >= this.#waitMs(schedule, record) && (await write({ ...record, claimedBy: machine })))
-        this.#start();
+        this.#start(schedule);
     } else if (record?.claimedBy !== machine) await this.#cancel();
     else if (this.#active.result === undefined) await write(record);
     else {
@@ -101,21 +101,23 @@ export class BackupScheduler {
     return nowMs - this.#seen.sinceMs;
   }
 
-  #waitMs({ everyMs, location, isDefault = false }: BackupSchedule, record: RunRecord | undefined): number {
+  #waitMs({ everyMs, location, passphrase, isDefault = false }: BackupSchedule, record: RunRecord | undefined): number {
     if (record?.claimedBy !== undefined) return claimLifeMs;
     if (record?.last === undefined) return 0;
+    // An upgraded cluster keeps its plain Secrets until the first encrypted backup, so that does not wait for the interval.
+    if (record.last.ok && passphrase !== undefined && record.last.isEncrypted !== true) return pollMs;
     if (record.last.ok) return isDefault && this.#ports.lacksDefaultBackup() ? pollMs : everyMs;
     // The fault may be this machine's alone, so the others try first.
     const yields = location.kind === "s3" && record.last.machine === this.#ports.machine;
     return Math.min(everyMs, retryMs) * (yields ? 2 : 1);
   }
 
-  #start(): void {
+  #start({ passphrase }: BackupSchedule): void {
     if (this.#isStopped) return;
     const { machine, run, wallMs } = this.#ports;
     const abort = new AbortController();
     const finish = (outcome: RunOutcome): void => {
-      active.result = { ...outcome, machine, endedAtMs: wallMs() };
+      active.result = { ...outcome, machine, endedAtMs: wallMs(), isEncrypted: passphrase !== undefined };
     };
     const active: ActiveRun = { abort, result: undefined, ended: run(abort.signal).then(finish) };
     this.#active = active;
