@@ -159,7 +159,7 @@ async function set(cluster: Cluster, values: FlagValues<typeof flags>, context: 
 }
 
 async function currentManifest({ dataDir, machine }: Cluster, channel: RpcChannel): Promise<BackupManifest> {
-  if (machine === undefined) return localManifest(dataDir);
+  if (machine === undefined) return localManifest(dataDir, channel);
   return manifestOf({ ...machine, settings: loadSettings(machine.files.settings) }, channel);
 }
 

@@ -81,7 +81,9 @@ export async function withBackupSource<T>(
         const begun = await beginSnapshot(channel);
         if (passphrase === undefined) return { ...begun, archive: undefined };
         // The keys are read after the snapshot has begun, so they include one that a rotation has just added.
-        const manifest = machine === undefined ? localManifest(resolve(dataDir)) : await manifestOf(machine, channel);
+        const manifest = await (machine === undefined
+          ? localManifest(resolve(dataDir), channel)
+          : manifestOf(machine, channel));
         return { ...begun, archive: { passphrase, manifest } };
       },
     });
@@ -97,15 +99,14 @@ export async function withBackupSource<T>(
 /** Throws AppError `backup.file-error` if the keys of the Secrets are lost: such a backup would replace those that have them. */
 export async function manifestOf({ files, settings }: Machine, channel: RpcChannel): Promise<BackupManifest> {
   const { members } = await listMembers(channel);
-  const keyring = files.pki(keyringFileName);
-  if (!existsSync(keyring) && (await hasEncryptedSecrets(channel)))
-    throw new AppError("backup.file-error", `${keyring}, which the backup must carry, is missing`);
+  await requireKeys(files.pki(keyringFileName), channel);
   return machineManifest(files, settings, members.flatMap(({ peerURLs }) => peerURLs.slice(0, 1)).map(hostOfUrl));
 }
 
-/** A local cluster's CAs and settings belong to its host, so its backup carries only the keys of its Secrets. */
-export function localManifest(dataDir: string): BackupManifest {
+/** A local cluster's CAs and settings belong to its host, so its backup carries only the keys of its Secrets. Throws like `manifestOf`. */
+export async function localManifest(dataDir: string, channel: RpcChannel): Promise<BackupManifest> {
   const keyring = layoutOf(dataDir).pki(keyringFileName);
+  await requireKeys(keyring, channel);
   const pki = existsSync(keyring) ? { [keyringFileName]: readFileSync(keyring, "utf8") } : {};
   return {
     createdAt: new Date().toISOString(),
@@ -174,6 +175,11 @@ async function listMembers(channel: RpcChannel): Promise<etcdserverpb.MemberList
   } catch (error) {
     throw storeFailure(error);
   }
+}
+
+async function requireKeys(keyring: string, channel: RpcChannel): Promise<void> {
+  if (!existsSync(keyring) && (await hasEncryptedSecrets(channel)))
+    throw new AppError("backup.file-error", `${keyring}, which the backup must carry, is missing`);
 }
 
 async function hasEncryptedSecrets(channel: RpcChannel): Promise<boolean> {
