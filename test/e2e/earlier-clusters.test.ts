@@ -16,7 +16,7 @@ describe.skipIf(!onPath("kubectl"))("clusters of 421ee686 (needs kubectl)", () =
       const before = ca();
       const plainCopies = (): Promise<string> => filesWith(`"password":"${btoa("pw")}"`, dataDir);
       expect(await plainCopies()).not.toBe("");
-      const cluster = await startLocalCluster(["--history=0"], dataDir);
+      const cluster = await startLocalCluster(["--history=0", "--history-secrets=24h"], dataDir);
       await expectShop((...words) => cluster.kubectl(...words));
       await eventually("the Secret to be encrypted everywhere", async () => (await plainCopies()) === "", 60_000);
       const history = async (...words: string[]) => (await keelson(...words, "-n", "shop", "--data-dir", dataDir)).out;
