@@ -219,7 +219,7 @@ async function deleteUploadedKeys(client: ApiClient): Promise<void> {
   if (!deleted.ok && deleted.status.code !== 404) throw refused(`to delete ${sharedSecretName}`, deleted.status);
 }
 
-/** With one, whoever has read it could get a node's certificate from the new CA. */
+/** A leaked join token would otherwise get a node certificate from the new CA. */
 async function deleteJoinTokens(client: ApiClient): Promise<void> {
   const selection = { namespace: "kube-system", fieldSelector: "type=bootstrap.kubernetes.io/token" };
   const tokens = await client.list(resources.secrets, selection);
