@@ -1,7 +1,8 @@
 // Connections to the store's members through the unmodified @grpc/grpc-js, with messages encoded by protobufjs. They share no
 // HTTP/2 or protobuf code with the store, so a mistake that Keelson's client and server have in common shows here.
-import { createExternalGrpcClient } from "@keelson/adapters/grpc-js";
-import { type RpcChannel, RpcError, rpcStatus, type TlsMaterial } from "@keelson/ports";
+import { createGrpcJsClient } from "@keelson/adapters/grpc-js";
+import { type RpcChannel, RpcError, type RpcMethod, rpcStatus, type TlsMaterial } from "@keelson/ports";
+import { ProtoDefinitions } from "@keelson/wire/external";
 import { etcdApi } from "@keelson/wire/reflection";
 import type { StoreAccess } from "./history.ts";
 
@@ -11,10 +12,16 @@ export type GrpcJsTargets = {
   readonly tls: () => Partial<TlsMaterial> | undefined;
 };
 
+const definitions = new ProtoDefinitions(etcdApi);
+
+function withProtobufJs<Request, Response>(method: RpcMethod<Request, Response>): RpcMethod<Request, Response> {
+  return definitions.method(method.path, method);
+}
+
 export class GrpcJsClients implements StoreAccess {
   readonly names: readonly string[];
   readonly #targets: GrpcJsTargets;
-  readonly #client = createExternalGrpcClient(etcdApi);
+  readonly #client = createGrpcJsClient();
   readonly #channels = new Map<string, RpcChannel>();
 
   constructor(targets: GrpcJsTargets) {
@@ -37,8 +44,9 @@ export class GrpcJsClients implements StoreAccess {
   #connect(name: string): RpcChannel {
     const channel = this.#client.connect(this.#targets.endpointOf(name), this.#targets.tls());
     return {
-      unary: (method, request, options) => channel.unary(method, request, options).catch(rethrowAsSeenByCheckers),
-      stream: (method, options) => channel.stream(method, options),
+      unary: (method, request, options) =>
+        channel.unary(withProtobufJs(method), request, options).catch(rethrowAsSeenByCheckers),
+      stream: (method, options) => channel.stream(withProtobufJs(method), options),
       close: () => channel.close(),
     };
   }

@@ -85,7 +85,7 @@ export async function createNodeApiserver(
         names: createNodeNames(),
         clock: world.clock,
       }),
-      kmsClient: external?.createExternalGrpcClient(),
+      kmsClient: external?.createGrpcJsClient(),
       netProbe: createNodeNetProbe(),
       avoidance: followAvoidedNodes({ ...world, http: createNodeHttpClient() }, config.nodeProxyAddress),
       httpServer: createNodeHttpServer(),
@@ -122,9 +122,9 @@ export async function createNodeApiserver(
 }
 
 async function openSigner({ clock, scope, telemetry }: BaseWorld, config: ApiserverConfig, socketPath: string) {
-  const { createExternalGrpcClient } = await import("@keelson/adapters/grpc-js");
+  const { createGrpcJsClient } = await import("@keelson/adapters/grpc-js");
   const { connectSigner } = await import("./auth/external-signer.ts");
-  const channel = createExternalGrpcClient().connect(`unix:${socketPath}`, undefined);
+  const channel = createGrpcJsClient().connect(`unix:${socketPath}`, undefined);
   return connectSigner(
     { channel, clock, scope, logger: telemetry.logger, parse: (pem) => createJwtKeys(undefined, [pem]) },
     config,

@@ -1,7 +1,7 @@
 // Entry point of keelson-kubelet.
 import { readFileSync } from "node:fs";
 import { arch, cpus, hostname, platform, release, totalmem } from "node:os";
-import { createExternalGrpcClient, createGrpcJsServer } from "@keelson/adapters/grpc-js";
+import { createGrpcJsClient, createGrpcJsServer } from "@keelson/adapters/grpc-js";
 import { createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
 import { memorySettings, tuneProgram } from "@keelson/adapters/memory";
 import { createOwnCertificates, newPodKey } from "@keelson/adapters/own-certificates";
@@ -57,7 +57,7 @@ await runMain({
         ...credentials,
         httpClient,
         httpServer: createNodeHttpServer(),
-        rpcClient: createExternalGrpcClient(),
+        rpcClient: createGrpcJsClient(),
         rpcServer: createGrpcJsServer(),
         netProbe: createNodeNetProbe(),
         files,

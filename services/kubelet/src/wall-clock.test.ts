@@ -5,7 +5,7 @@ import type { ApiClient } from "@keelson/control";
 import { containerNameLabel, newMemory, planPod, podUidLabel, type RuntimePod } from "@keelson/pods";
 import type { CertificateFacts, RpcChannel } from "@keelson/ports";
 import { silentTelemetry } from "@keelson/sim";
-import { criv1 } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 import { describe, expect, test } from "vitest";
 import { createSettableClock } from "../test/settable-clock.ts";
 import { WorkerNode } from "../test/worker-node.ts";

@@ -1,6 +1,6 @@
 // A CSI driver for tests. Its volumes are directories that it bind-mounts, and it records every breach of the order of calls.
 import { RpcError, rpcStatus, unary, type FileTree, type Programs, type RpcRegistration } from "@keelson/ports";
-import { csi } from "@keelson/wire/plugins";
+import { csi } from "@keelson/wire/external";
 import { makeDirectories } from "../src/volumes/directories.ts";
 
 export class TestCsiDriver {

@@ -7,7 +7,7 @@ import type { FileTree, RpcClient, RpcRegistration, RpcServer } from "@keelson/p
 import { RpcError, rpcStatus, unary } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
-import { pluginregistration } from "@keelson/wire/plugins";
+import { pluginregistration } from "@keelson/wire/external";
 import { makeDirectories, parentOf } from "../src/volumes/directories.ts";
 
 type Sockets = Map<string, { readonly id: string; readonly methods: readonly RpcRegistration[] }>;

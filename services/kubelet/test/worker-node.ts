@@ -16,7 +16,7 @@ import {
   type Verdict,
 } from "@keelson/pods";
 import { createScope } from "@keelson/process";
-import type { criv1 } from "@keelson/wire";
+import type { criv1 } from "@keelson/wire/external";
 import { noCgroups } from "../src/cgroups/contract.ts";
 import { simulatedClaims } from "../src/dra/contract.ts";
 import { noDevices } from "../src/devices/contract.ts";

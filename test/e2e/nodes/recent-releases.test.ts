@@ -4,9 +4,9 @@ import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { createExternalGrpcClient } from "@keelson/adapters/grpc-js";
+import { createGrpcJsClient } from "@keelson/adapters/grpc-js";
 import { type Container, decodeProtobuf, type Pod, type PodSpec } from "@keelson/api";
-import { podsapi } from "@keelson/wire/plugins";
+import { podsapi } from "@keelson/wire/external";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { hasRegistry, type Login } from "../../fixtures/registry/server.ts";
 import {
@@ -211,7 +211,7 @@ describe.skipIf(whyNoMachine() !== undefined || !hasRegistry || availableParalle
       );
       expect(checkpoint.err).toContain("checkpointing of default/plain/main failed");
       const { pid } = (await cluster.status()).processes.find(({ kind }) => kind === "node") ?? {};
-      const channel = createExternalGrpcClient().connect(
+      const channel = createGrpcJsClient().connect(
         `unix:/proc/${pid}/root/var/lib/kubelet/pods-api/pods-api.sock`,
         undefined,
       );

@@ -4,12 +4,12 @@ import { createDecipheriv, createHmac, randomBytes } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createGrpcServer, createNodeCiphers } from "@keelson/adapters";
-import { createExternalGrpcClient } from "@keelson/adapters/grpc-js";
+import { createGrpcJsClient } from "@keelson/adapters/grpc-js";
 import { encodeBase64, must, text, utf8 } from "@keelson/base";
 import { RpcError, type RpcListener, rpcStatus, unary } from "@keelson/ports";
 import { createBackupServer } from "@keelson/service-apiserver";
 import { createMemoryDisk, createVirtualClock, silentTelemetry } from "@keelson/sim";
-import { kmsv2 } from "@keelson/wire";
+import { kmsv2 } from "@keelson/wire/external";
 import { expect, it, onTestFinished } from "vitest";
 import { undo } from "../../../services/apiserver/src/testing/history-client.ts";
 import { createTestServer, type TestServer } from "../../../services/apiserver/src/testing/test-server.ts";
@@ -31,7 +31,7 @@ async function start(config: string): Promise<Started> {
   const readFile = (): string => live.config;
   const files = { disk: createMemoryDisk(), readFile, print: () => undefined };
   const entropy = { bytes: (length: number) => new Uint8Array(randomBytes(length)) };
-  const more = { files, entropy, ciphers: createNodeCiphers(), kmsClient: createExternalGrpcClient() };
+  const more = { files, entropy, ciphers: createNodeCiphers(), kmsClient: createGrpcJsClient() };
   return Object.assign(live, await createTestServer(clock, flags, undefined, {}, more));
 }
 

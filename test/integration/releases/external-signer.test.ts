@@ -4,11 +4,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createGrpcServer } from "@keelson/adapters";
-import { createExternalGrpcClient } from "@keelson/adapters/grpc-js";
+import { createGrpcJsClient } from "@keelson/adapters/grpc-js";
 import { createJwtKeys } from "@keelson/adapters/tokens";
 import { unary } from "@keelson/ports";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
-import { ExternalJWTSigner } from "@keelson/wire/plugins";
+import { ExternalJWTSigner } from "@keelson/wire/external";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { connectSigner } from "../../../services/apiserver/src/auth/external-signer.ts";
 import { testWorld } from "../../../services/apiserver/src/testing/test-server.ts";
@@ -47,7 +47,7 @@ async function startSigner() {
   );
   const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
   const { scope, telemetry } = testWorld(clock);
-  const channel = createExternalGrpcClient().connect(address, undefined);
+  const channel = createGrpcJsClient().connect(address, undefined);
   onTestFinished(async () => {
     channel.close();
     await listener.close(0);

@@ -5,7 +5,7 @@ import { podNameLabel, podNamespaceLabel, podUidLabel } from "@keelson/pods";
 import { createScope } from "@keelson/process";
 import { HollowRuntime, NodeServer } from "@keelson/service-hollow";
 import { createSimRpcServer, type SimNetwork, SimProcess } from "@keelson/sim";
-import { criv1 } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 import type { ClusterContext } from "./cluster-context.ts";
 import { describe } from "./host.ts";
 

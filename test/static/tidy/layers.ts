@@ -16,7 +16,7 @@ export type PackageRule = {
 export const packageRules: Readonly<Record<string, PackageRule>> = {
   "libs/platform/base": { layer: 0 },
   "libs/platform/ports": { layer: 0, sameLayer: ["@keelson/base"] },
-  "libs/platform/wire": { layer: 1, libraries: ["msgpackr/pack"] },
+  "libs/platform/wire": { layer: 1, libraries: ["msgpackr/pack", "protobufjs/light.js"] },
   "libs/platform/wire/gen": { layer: 6, libraries: ["protobufjs", /^node:/] },
   // Objects have a protobuf form too.
   "libs/kubernetes/api": { layer: 1, sameLayer: ["@keelson/wire"], libraries: ["yaml", "re2js"] },
@@ -125,7 +125,6 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
       /^@noble\/ciphers\//,
       "@grpc/grpc-js",
       "@node-rs/crc32",
-      "protobufjs/light.js",
       "bcrypt",
       "jose",
       "koffi",

@@ -4,10 +4,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import protobuf from "protobufjs";
 
-/** Files below proto/ whose services are called with @grpc/grpc-js. */
+/** Files below proto/ with the protocols of external programs. They get no generated codecs: protobufjs encodes them. */
 export const externalFiles = [
   "cri/v1.proto",
-  "etcd/health.proto",
   "externaljwt/v1.proto",
   "kms/v2.proto",
   "plugins/csi.proto",

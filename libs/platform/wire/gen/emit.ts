@@ -5,14 +5,18 @@ import protobuf from "protobufjs";
 /** What the emitter needs of a field; protobufjs types map fields apart from the others. */
 type AnyField = protobuf.FieldBase;
 
-type ModuleOf = (packageName: string) => string;
+interface EmitOptions {
+  readonly moduleOf: (packageName: string) => string;
+  /** The package's messages are encoded by protobufjs, not by generated code. */
+  readonly isExternal: boolean;
+}
 
 const numberTypes = new Set(["int32", "uint32", "int64", "uint64", "double"]);
 
 /** Emits the module of one proto package. */
-export function emitPackage(name: string, namespaces: readonly protobuf.NamespaceBase[], moduleOf: ModuleOf): string {
+export function emitPackage(name: string, namespaces: readonly protobuf.NamespaceBase[], options: EmitOptions): string {
   const definitions = namespaces.flatMap((namespace) => flatten(namespace));
-  const emitter = new Emitter(name, moduleOf);
+  const emitter = new Emitter(name, options);
   const body = definitions.map((definition) => emitter.emit(definition)).join("\n");
   return `// Generated from proto/ (package ${name}) by libs/platform/wire/gen. Do not edit; change the .proto and run \`npm run gen\`.
 ${emitter.imports(body)}
@@ -33,13 +37,13 @@ function flatten(namespace: protobuf.NamespaceBase): protobuf.ReflectionObject[]
 
 class Emitter {
   readonly #package: string;
-  readonly #moduleOf: ModuleOf;
+  readonly #options: EmitOptions;
   readonly #foreign = new Map<string, Set<string>>();
   readonly #seen = new Set<string>();
 
-  constructor(packageName: string, moduleOf: ModuleOf) {
+  constructor(packageName: string, options: EmitOptions) {
     this.#package = packageName;
-    this.#moduleOf = moduleOf;
+    this.#options = options;
   }
 
   emit(definition: protobuf.ReflectionObject): string {
@@ -60,8 +64,9 @@ class Emitter {
     if (body.includes("ExactInt64")) lines.push('import { ByteReader, type ExactInt64 } from "../byte-reader.ts";');
     else if (body.includes("ByteReader")) lines.push('import { ByteReader } from "../byte-reader.ts";');
     if (body.includes("ByteWriter")) lines.push('import { ByteWriter } from "../byte-writer.ts";');
+    if (this.#options.isExternal) lines.push('import { definitions } from "../external-definitions.ts";');
     for (const [packageName, names] of this.#foreign) {
-      lines.push(`import { ${[...names].sort().join(", ")} } from "./${this.#moduleOf(packageName)}.ts";`);
+      lines.push(`import { ${[...names].sort().join(", ")} } from "./${this.#options.moduleOf(packageName)}.ts";`);
     }
     return lines.join("\n");
   }
@@ -80,6 +85,13 @@ class Emitter {
   #message(type: protobuf.Type): string {
     const fields = type.fieldsArray.map((field) => ({ field: field.resolve(), name: camel(field.name) }));
     const typeLines = fields.map(({ field, name }) => `  readonly ${name}: ${this.#fieldType(field)};`);
+    const declaration = `
+export type ${type.name} = {
+${typeLines.join("\n")}
+};
+`;
+    if (this.#options.isExternal)
+      return `${declaration}export const ${type.name} = definitions.message<${type.name}>("${type.fullName}");`;
     const writes = fields.map(({ field, name }) => this.#write(field, name));
     const locals = fields.map(
       ({ field, name }) => `    let ${local(name)}: ${this.#localType(field)} = ${this.#default(field)};`,
@@ -87,11 +99,7 @@ class Emitter {
     const reads = fields.map(({ field, name }) => this.#read(field, local(name)));
     const result = fields.map(({ name }) => (local(name) === name ? name : `${name}: ${local(name)}`)).join(", ");
     const hasFields = fields.length > 0;
-    return `
-export type ${type.name} = {
-${typeLines.join("\n")}
-};
-
+    return `${declaration}
 export const ${type.name} = {
   write(${hasFields ? "m" : "_m"}: Init<${type.name}>, ${hasFields ? "w" : "_w"}: ByteWriter): void {
 ${writes.join("\n")}
@@ -273,6 +281,11 @@ ${reads.join("\n")}
       method.resolve();
       const request = this.#nameOf(method.resolvedRequestType as protobuf.Type);
       const response = this.#nameOf(method.resolvedResponseType as protobuf.Type);
+      if (this.#options.isExternal) {
+        const streams = (["requestStream", "responseStream"] as const).filter((side) => method[side] === true);
+        const more = streams.length === 0 ? "" : `, { ${streams.map((side) => `${side}: true`).join(", ")} }`;
+        return `  ${method.name}: definitions.method<${request}, ${response}>("/${path}/${method.name}"${more}),`;
+      }
       return `  ${method.name}: {
     path: "/${path}/${method.name}",
     requestStream: ${method.requestStream === true},

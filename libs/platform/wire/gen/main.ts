@@ -17,14 +17,17 @@ const protoDirectory = join(repository, "proto");
 export function generate(): Map<string, string> {
   const packages = new Map<string, protobuf.NamespaceBase[]>();
   const root = new protobuf.Root();
+  const externalPackages = new Set<string | undefined>();
   for (const file of protoFiles(protoDirectory)) {
-    protobuf.parse(readFileSync(file, "utf8"), root, { keepCase: true });
+    const parsed = protobuf.parse(readFileSync(join(protoDirectory, file), "utf8"), root, { keepCase: true });
+    if (externalFiles.includes(file)) externalPackages.add(parsed.package);
   }
   root.resolveAll();
   collectPackages(root, packages);
   const files = new Map<string, string>();
   for (const [name, namespaces] of packages) {
-    files.set(`libs/platform/wire/src/gen/${moduleOf(name)}.ts`, emitPackage(name, namespaces, moduleOf));
+    const text = emitPackage(name, namespaces, { moduleOf, isExternal: externalPackages.has(name) });
+    files.set(`libs/platform/wire/src/gen/${moduleOf(name)}.ts`, text);
   }
   files.set("libs/platform/wire/src/gen/json-table.ts", emitJsonTable(packages));
   files.set(
@@ -42,8 +45,7 @@ function moduleOf(packageName: string): string {
 function protoFiles(directory: string): string[] {
   return readdirSync(directory, { recursive: true, encoding: "utf8" })
     .filter((name) => name.endsWith(".proto"))
-    .sort()
-    .map((name) => join(directory, name));
+    .sort();
 }
 
 function collectPackages(namespace: protobuf.NamespaceBase, into: Map<string, protobuf.NamespaceBase[]>): void {

@@ -3,7 +3,6 @@
 export { ByteReader, type ExactInt64, WireError } from "./byte-reader.ts";
 export { ByteWriter } from "./byte-writer.ts";
 export * as authpb from "./gen/authpb.ts";
-export * as criv1 from "./gen/runtime-v1.ts";
 export * as etcdserverpb from "./gen/etcdserverpb.ts";
 export * as healthpb from "./gen/grpc-health-v1.ts";
 export * as raftpb from "./gen/keelson-raft-v1.ts";
@@ -13,7 +12,6 @@ export { heldRevision, holdsPrefix, holdsSecrets } from "./history-keys.ts";
 export type { BackupInventory, BackupPlace, SafetyCopy } from "./backup-inventory.ts";
 export { backupInventoriesPrefix, inventoryIn, removalOf, rolloutCopyName } from "./backup-inventory.ts";
 export { jsonMethods } from "./gen/json-table.ts";
-export * as kmsv2 from "./gen/v2.ts";
 export * as leasepb from "./gen/leasepb.ts";
 export * as mvccpb from "./gen/mvccpb.ts";
 export * as v3electionpb from "./gen/v3electionpb.ts";

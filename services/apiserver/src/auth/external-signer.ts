@@ -20,7 +20,7 @@ import {
   rpcStatus,
   type Scope,
 } from "@keelson/ports";
-import { ExternalJWTSigner } from "@keelson/wire/plugins";
+import { ExternalJWTSigner } from "@keelson/wire/external";
 import {
   signerKeysEveryMs,
   signerRetryMs,

@@ -11,7 +11,8 @@ import {
   type RpcMethod,
   rpcStatus,
 } from "@keelson/ports";
-import { kmsv2, WireError } from "@keelson/wire";
+import { WireError } from "@keelson/wire";
+import { kmsv2 } from "@keelson/wire/external";
 import { uuid } from "../ids.ts";
 import { kmsSeedsMax, kmsSeedValidMs, kmsStatusFreshMs } from "../limits.ts";
 import type { KmsProvider } from "./config.ts";

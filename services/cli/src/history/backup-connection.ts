@@ -47,7 +47,7 @@ export async function connectToBackup(request: BackupRequest, { err }: CommandCo
 async function decryptionWith(
   texts: Readonly<Record<string, string | undefined>>,
 ): Promise<Pick<RecordedWorld, "ciphers" | "files" | "kmsClient">> {
-  const { createExternalGrpcClient } = await import("@keelson/adapters/grpc-js");
+  const { createGrpcJsClient } = await import("@keelson/adapters/grpc-js");
   const files = { disk: createNodeDisk(), readFile: (name: string) => texts[name] ?? "", print: () => undefined };
-  return { files, ciphers: createNodeCiphers(), kmsClient: createExternalGrpcClient() };
+  return { files, ciphers: createNodeCiphers(), kmsClient: createGrpcJsClient() };
 }

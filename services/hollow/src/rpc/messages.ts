@@ -1,6 +1,6 @@
 // The runtime's state as CRI messages. Times are nanoseconds on this wire.
 import type { Init } from "@keelson/base";
-import { criv1 } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 import type { HollowContainer, HollowEvent, HollowRuntime, HollowSandbox } from "../runtime/hollow-runtime.ts";
 import { digestOf, normalizeImage, repoDigestOf } from "../runtime/images.ts";
 

@@ -4,7 +4,7 @@ import { realContainersHint } from "@keelson/api";
 import { productVersion } from "@keelson/base";
 import type { Clock, Logger, RpcRegistration, RpcSink, Scope, Timer } from "@keelson/ports";
 import { RpcError, rpcStatus, streaming, unary } from "@keelson/ports";
-import { criv1 } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 import { eventsPerSubscriberMax } from "../limits.ts";
 import type { HollowEvent, HollowRuntime, LogLine } from "../runtime/hollow-runtime.ts";
 import {

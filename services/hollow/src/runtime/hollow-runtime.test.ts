@@ -1,6 +1,6 @@
 // Tests that simulated containers run and exit as their commands, images and annotations specify, in stepped time.
 import { runsToEndAnnotation } from "@keelson/pods";
-import { criv1 } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 import { describe, expect, it } from "vitest";
 import { containerStats } from "../rpc/messages.ts";
 import { HollowRuntime } from "./hollow-runtime.ts";

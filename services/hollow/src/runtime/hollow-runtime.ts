@@ -5,7 +5,7 @@ import { type Behaviour, isHelmTest } from "@keelson/api";
 import { text } from "@keelson/base";
 import { runsToEndAnnotation } from "@keelson/pods";
 import { RpcError, rpcStatus } from "@keelson/ports";
-import { criv1 } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 import { containersPerNodeMax, pendingLogLinesMax, programStepsPerInstantMax, sandboxesPerNodeMax } from "../limits.ts";
 import { configuredBehaviour, type ContainerStart, networkProbeCommand, programOf } from "../program/behaviour.ts";
 import type { ProgramWorld } from "../program/program.ts";

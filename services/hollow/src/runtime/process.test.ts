@@ -1,6 +1,6 @@
 // Tests what a user sees of `kubectl exec`, `attach` and `cp` in a simulated container, in stepped time.
 import { concatBytes, tar, text, utf8 } from "@keelson/base";
-import { criv1 } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 import { expect, it } from "vitest";
 import { fileBytesPerContainerMax } from "../limits.ts";
 import { Terminal } from "../streams/terminal.ts";

@@ -2,11 +2,11 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createExternalGrpcClient, createGrpcJsServer } from "@keelson/adapters/grpc-js";
+import { createGrpcJsClient, createGrpcJsServer } from "@keelson/adapters/grpc-js";
 import { decodeProtobuf, type Pod } from "@keelson/api";
 import { rpcStatus } from "@keelson/ports";
 import { silentTelemetry } from "@keelson/sim";
-import { podsapi } from "@keelson/wire/plugins";
+import { podsapi } from "@keelson/wire/external";
 import { expect, onTestFinished, test } from "vitest";
 import { podsApi } from "./pods-api.ts";
 
@@ -28,7 +28,7 @@ test("pods are listed, read and watched, but only once all are known", async () 
     { address: `unix:${directory}/s`, tls: undefined, maxRequestBytes: 1_024 },
     methods,
   );
-  const channel = createExternalGrpcClient().connect(listener.address, undefined);
+  const channel = createGrpcJsClient().connect(listener.address, undefined);
   onTestFinished(() => listener.close(0));
   onTestFinished(() => channel.close());
   const watch = () => {

@@ -11,7 +11,7 @@ import {
   streaming,
   unary,
 } from "@keelson/ports";
-import { podsapi } from "@keelson/wire/plugins";
+import { podsapi } from "@keelson/wire/external";
 import type { PodManager } from "../pods/pod-manager.ts";
 
 export type LocalPods = Pick<PodManager, "localPods" | "onChange">;

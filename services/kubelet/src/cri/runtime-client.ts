@@ -18,7 +18,7 @@ import {
   type RuntimePod,
   type RuntimeSandbox,
 } from "@keelson/pods";
-import { criv1 } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 import { pullCallTimeoutMs, runtimeCallTimeoutMs, sandboxCallTimeoutMs, stopCallMarginMs } from "../limits.ts";
 import { isNotFound, isUnimplemented } from "./rpc-errors.ts";
 

@@ -4,7 +4,7 @@ import { jsonEqual, resources, type CSINode, type CSINodeDriver, type Node, numb
 import type { Init } from "@keelson/base";
 import type { CsiCapabilities } from "@keelson/pods";
 import type { RpcChannel, RpcMethod } from "@keelson/ports";
-import { csi } from "@keelson/wire/plugins";
+import { csi } from "@keelson/wire/external";
 import { failureText, type Plugin, type PluginHandler } from "../plugins/plugin-registry.ts";
 import { Semaphore } from "../pods/semaphore.ts";
 import { callTimeoutMs, refreshMs } from "./limits.ts";

@@ -2,7 +2,7 @@
 import { formatTime, resources, type CSIDriverSpec, type ObjectKey, type Pod } from "@keelson/api";
 import { decodeBase64Loose, emptyBytes, text } from "@keelson/base";
 import { podInfoAttributes, tokenLifetime, volumeCapability, type CsiSource, type VolumeStats } from "@keelson/pods";
-import { csi } from "@keelson/wire/plugins";
+import { csi } from "@keelson/wire/external";
 import type { PodTokens } from "../volumes/pod-tokens.ts";
 import type { Driver } from "./drivers.ts";
 import { csiError, objectOf, type CsiWorld } from "./world.ts";

@@ -3,7 +3,7 @@
 import { csiVolumeName, resources, volumeAttachmentName, type CSIDriverSpec } from "@keelson/api";
 import { lifecycleProblem, takesFsGroup } from "@keelson/pods";
 import { RpcError, rpcStatus } from "@keelson/ports";
-import { csi } from "@keelson/wire/plugins";
+import { csi } from "@keelson/wire/external";
 import { failureText } from "../plugins/plugin-registry.ts";
 import { makeDirectories } from "../volumes/directories.ts";
 import { applyFsGroup } from "../volumes/ownership.ts";

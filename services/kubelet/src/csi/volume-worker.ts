@@ -3,7 +3,7 @@
 import { AppError, nextBackoffMs } from "@keelson/base";
 import type { VolumeStats, VolumeUsage } from "@keelson/pods";
 import type { Scope } from "@keelson/ports";
-import { csi } from "@keelson/wire/plugins";
+import { csi } from "@keelson/wire/external";
 import { failureText } from "../plugins/plugin-registry.ts";
 import { note } from "../pods/pod-events.ts";
 import { expandIfPending } from "./expansion.ts";

@@ -1,6 +1,6 @@
 // The pod workers' interface to device plug-ins.
 import type { Container, Pod } from "@keelson/api";
-import type { deviceplugin } from "@keelson/wire/plugins";
+import type { deviceplugin } from "@keelson/wire/external";
 
 /** A resource that a plug-in provides. Only healthy devices are allocatable. */
 export type DeviceCount = { readonly total: number; readonly healthy: number };

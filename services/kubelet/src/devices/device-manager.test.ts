@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { Container, Pod } from "@keelson/api";
 import { withDevices } from "@keelson/pods";
 import { streaming, unary } from "@keelson/ports";
-import { deviceplugin, podresources } from "@keelson/wire/plugins";
+import { deviceplugin, podresources } from "@keelson/wire/external";
 import { pluginNode, root } from "../../test/plugin-node.ts";
 import { DeviceManager } from "./device-manager.ts";
 import { serveDeviceSockets } from "./sockets.ts";

@@ -4,7 +4,7 @@ import { isExtendedResource, type Container, type Pod } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { chooseDevices, type DeviceAssignment, deviceChoice, extendedLimits, isClaimedResource } from "@keelson/pods";
 import type { FileTree, Scope } from "@keelson/ports";
-import { deviceplugin } from "@keelson/wire/plugins";
+import { deviceplugin } from "@keelson/wire/external";
 import { failureText, type Plugin, type PluginHandler } from "../plugins/plugin-registry.ts";
 import { Semaphore } from "../pods/semaphore.ts";
 import { readCheckpoint, writeAssignments, writeTotals, type Checkpoint } from "./checkpoint.ts";

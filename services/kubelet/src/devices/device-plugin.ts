@@ -1,7 +1,7 @@
 // The connection to one device plug-in, and its current list of devices.
 import type { Init } from "@keelson/base";
 import type { Clock, Logger, RpcChannel, RpcClient, RpcMethod, Scope } from "@keelson/ports";
-import { deviceplugin } from "@keelson/wire/plugins";
+import { deviceplugin } from "@keelson/wire/external";
 import { failureText } from "../plugins/plugin-registry.ts";
 import { callTimeoutMs, pluginGraceMs, reconnectMs } from "./limits.ts";
 

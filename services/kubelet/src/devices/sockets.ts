@@ -14,7 +14,7 @@ import {
   type RpcServer,
   type Scope,
 } from "@keelson/ports";
-import { deviceplugin, podresources } from "@keelson/wire/plugins";
+import { deviceplugin, podresources } from "@keelson/wire/external";
 import type { CpuManager } from "../cpus/cpu-manager.ts";
 import type { ClaimManager } from "../dra/claim-manager.ts";
 import { failureText } from "../plugins/plugin-registry.ts";

@@ -1,7 +1,7 @@
 // Tests that claims are prepared once and unprepared after their last pod, across kubelet restarts and driver failures.
 import { type Pod, resources } from "@keelson/api";
 import { unary } from "@keelson/ports";
-import { dra, podresources } from "@keelson/wire/plugins";
+import { dra, podresources } from "@keelson/wire/external";
 import { expect, test } from "vitest";
 import { pluginNode, root } from "../../test/plugin-node.ts";
 import { DeviceManager } from "../devices/device-manager.ts";

@@ -12,7 +12,7 @@ import {
 import { AppError, text } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import type { Clock, FileTree, Logger, Scope } from "@keelson/ports";
-import type { dra, podresources } from "@keelson/wire/plugins";
+import type { dra, podresources } from "@keelson/wire/external";
 import { failureText } from "../plugins/plugin-registry.ts";
 import { makeDirectories } from "../volumes/directories.ts";
 import { writeRecord } from "../volumes/write-record.ts";

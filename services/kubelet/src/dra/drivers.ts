@@ -4,7 +4,7 @@ import { keyOf, resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import type { Logger, RpcChannel, RpcClient, Scope } from "@keelson/ports";
-import { dra } from "@keelson/wire/plugins";
+import { dra } from "@keelson/wire/external";
 import { failureText, type Plugin, type PluginHandler } from "../plugins/plugin-registry.ts";
 import { driverTimeoutMs, sliceRemovalDelayMs } from "./limits.ts";
 

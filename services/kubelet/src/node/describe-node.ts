@@ -1,6 +1,6 @@
 // Gathers what the kubelet reports in its Node.
 import type { NodeDescription } from "@keelson/pods";
-import type { criv1 } from "@keelson/wire";
+import type { criv1 } from "@keelson/wire/external";
 import type { KubeletConfig } from "../config.ts";
 import { nodeImagesMax } from "../limits.ts";
 import type { NodeParts } from "./node-parts.ts";

@@ -3,7 +3,7 @@
 // driver, as during a rolling update: the newest is used, and the one before it takes over when that goes.
 import { AppError, nextBackoffMs } from "@keelson/base";
 import { RpcError, type FileTree, type Logger, type RpcClient, type Scope } from "@keelson/ports";
-import { pluginregistration } from "@keelson/wire/plugins";
+import { pluginregistration } from "@keelson/wire/external";
 import { describeFailure } from "../cri/rpc-errors.ts";
 import { makeDirectories } from "../volumes/directories.ts";
 import { registrationRetryMaxMs, registrationTimeoutMs, registryDepthMax, registryPollMs } from "./limits.ts";

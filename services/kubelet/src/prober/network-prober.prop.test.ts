@@ -2,7 +2,7 @@
 // the real clients against a server on loopback.
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
-import { createExternalGrpcClient } from "@keelson/adapters/grpc-js";
+import { createGrpcJsClient } from "@keelson/adapters/grpc-js";
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { createNodeClock, createNodeNetProbe } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
@@ -42,7 +42,7 @@ const prober = createNetworkProber({
   clock: createNodeClock(),
   http,
   net: createNodeNetProbe(),
-  rpc: createExternalGrpcClient(),
+  rpc: createGrpcJsClient(),
   hostIp: "127.0.0.1",
 });
 const target: ProbeTarget = {

@@ -1,6 +1,6 @@
 // Tests that a simulated node reports its containers' usage from the first request on.
 import { podUidLabel } from "@keelson/pods";
-import type { criv1 } from "@keelson/wire";
+import type { criv1 } from "@keelson/wire/external";
 import { expect, it } from "vitest";
 import { simulatedUsage } from "./simulated-usage.ts";
 import { UsageMeter } from "./usage-meter.ts";

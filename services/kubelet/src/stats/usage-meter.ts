@@ -11,7 +11,7 @@ import {
   type UsageReport,
 } from "@keelson/pods";
 import type { Clock } from "@keelson/ports";
-import type { criv1 } from "@keelson/wire";
+import type { criv1 } from "@keelson/wire/external";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 import { usageFreshMs } from "../limits.ts";
 

@@ -4,7 +4,7 @@ import type { Pod } from "@keelson/api";
 import { messageOf } from "@keelson/base";
 import { isTerminalPhase, type FilesystemUsage, type RuntimeContainer } from "@keelson/pods";
 import type { Clock, Logger, Scope } from "@keelson/ports";
-import type { criv1 } from "@keelson/wire";
+import type { criv1 } from "@keelson/wire/external";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 import { imageAgeMinMs, imagesEveryMs } from "../limits.ts";
 import type { UsageMeter } from "../stats/usage-meter.ts";

@@ -11,7 +11,7 @@ import {
 } from "@keelson/pods";
 import { createScope } from "@keelson/process";
 import { createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
-import { criv1 } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 import { expect, test } from "vitest";
 import { ImageCollector, imagesInUse } from "./image-collector.ts";
 import { rotateLogs } from "./log-rotation.ts";

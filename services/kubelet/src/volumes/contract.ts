@@ -2,7 +2,7 @@
 import type { Init } from "@keelson/base";
 import type { Container, FileKeySelector, Pod } from "@keelson/api";
 import type { NodeFeatures } from "@keelson/pods";
-import type { criv1 } from "@keelson/wire";
+import type { criv1 } from "@keelson/wire/external";
 
 /** The message of a `FailedMount` Event, in upstream's wording. With `isPending`, a mount is under way, and there is no Event. */
 export type VolumeProblem = {

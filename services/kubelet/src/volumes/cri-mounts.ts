@@ -12,7 +12,7 @@ import {
   type Propagation,
 } from "@keelson/pods";
 import type { FileTree } from "@keelson/ports";
-import { criv1 } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 import { fileServerTimeoutMs } from "../limits.ts";
 import type { ContainerMounts, ContainerMountsRequest } from "./contract.ts";
 import { makeDirectories } from "./directories.ts";

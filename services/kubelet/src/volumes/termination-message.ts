@@ -9,7 +9,7 @@ import {
   terminationMessagePolicyAnnotation,
 } from "@keelson/pods";
 import type { FileTree } from "@keelson/ports";
-import type { criv1 } from "@keelson/wire";
+import type { criv1 } from "@keelson/wire/external";
 import { terminationLogReadBytes } from "../limits.ts";
 
 export async function readTerminationMessage(files: FileTree, status: criv1.ContainerStatus): Promise<string> {

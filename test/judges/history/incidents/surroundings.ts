@@ -3,7 +3,7 @@ import { AppError, text, utf8 } from "@keelson/base";
 import { podNameLabel } from "@keelson/pods";
 import { type HttpClient, type HttpClientRequest, RpcError, rpcStatus, unary } from "@keelson/ports";
 import { type HollowContainer, type HollowOptions, HollowRuntime } from "@keelson/service-hollow";
-import { criv1 } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 import type { Program } from "../../../../services/hollow/src/program/program.ts";
 import { digestOf, missingImageMessage, normalizeImage } from "../../../../services/hollow/src/runtime/images.ts";
 import { SimulatedProcess } from "../../../../services/hollow/src/runtime/process.ts";

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { createGrpcClient } from "@keelson/adapters/grpc";
-import { criv1 } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 import type { MachineFiles } from "../files.ts";
 import { isCallFailure } from "../store/store-access.ts";
 import { entriesOf, removeIfEmpty } from "./empty-folders.ts";

@@ -1,6 +1,6 @@
 // Tests which containers are annotated as running to completion, and how their image is named.
 import type { Container, Pod } from "@keelson/api";
-import { criv1 } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 import { expect, test } from "vitest";
 import { runsToEndAnnotation } from "./names.ts";
 import { containerConfig } from "./runtime-config.ts";

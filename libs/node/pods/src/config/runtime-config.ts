@@ -2,7 +2,7 @@
 // adopt them.
 import type { Init } from "@keelson/base";
 import type { AppArmorProfile, Container, Pod, SELinuxOptions } from "@keelson/api";
-import { criv1 } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 import { graceSeconds, mainContainers, initContainers, runsToCompletion, specHash } from "../pod-spec.ts";
 import { formatCpuList } from "../resources/cpu-sets.ts";
 import { linuxResources, type ContainerCgroupOptions } from "../resources/linux-resources.ts";

@@ -2,7 +2,7 @@
 // ranges and the record of a pod's range are upstream's, so either kubelet can adopt the other's pods.
 import { isJsonObject, parseJson } from "@keelson/api";
 import type { Init } from "@keelson/base";
-import { criv1 } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 
 export type IdRange = { readonly first: number; readonly count: number };
 

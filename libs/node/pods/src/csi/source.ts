@@ -11,7 +11,7 @@ import type {
   Sha256Hex,
 } from "@keelson/api";
 import type { Init } from "@keelson/base";
-import { csi } from "@keelson/wire/plugins";
+import { csi } from "@keelson/wire/external";
 
 export type CsiSource = CsiVolumeId & {
   /** The PersistentVolume's name, or an inline volume's name in its pod. */

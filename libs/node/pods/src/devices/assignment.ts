@@ -1,7 +1,7 @@
 // Which devices a container asks for, and which it may be given. A pod's init containers run one after another and end, so their
 // devices are used again by the containers that follow.
 import { isExtendedResource, parseQuantity, quantityValue, type Container, type Pod } from "@keelson/api";
-import type { deviceplugin } from "@keelson/wire/plugins";
+import type { deviceplugin } from "@keelson/wire/external";
 import { initContainers, isSidecar } from "../pod-spec.ts";
 
 /** The devices of one resource that a container has, and what the plug-in said it needs for them. */

@@ -1,7 +1,6 @@
 // Adds what device plug-ins ask for to a container's CRI config. What the pod or the kubelet has set takes precedence.
 import type { Init } from "@keelson/base";
-import type { criv1 } from "@keelson/wire";
-import type { deviceplugin } from "@keelson/wire/plugins";
+import type { criv1, deviceplugin } from "@keelson/wire/external";
 
 type Config = Init<criv1.ContainerConfig>;
 type Responses = readonly deviceplugin.ContainerAllocateResponse[];

@@ -1,7 +1,7 @@
 // A container's requests and limits as CRI Linux resources; sent on creation and on resize.
 import { qosClassOf, type Container, type Pod } from "@keelson/api";
 import type { Init } from "@keelson/base";
-import type { criv1 } from "@keelson/wire";
+import type { criv1 } from "@keelson/wire/external";
 import { initContainers, isSidecar, mainContainers } from "../pod-spec.ts";
 import { isEvictable } from "../pressure/eviction-order.ts";
 import { amountsOfContainer, amountsOfPod, amountsWithin, type ResourceAmounts } from "./amounts.ts";

@@ -7,10 +7,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type RpcChannel, type RpcListener, type RpcRegistration, rpcStatus, unary } from "@keelson/ports";
-import { criv1, healthpb } from "@keelson/wire";
+import { healthpb } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 import { createGrpcServer } from "../grpc/rpc-server.ts";
 import { messageBytesMax } from "./limits.ts";
-import { createExternalGrpcClient } from "./mod.ts";
+import { createGrpcJsClient } from "./mod.ts";
 
 const { ExecSync, Version } = criv1.RuntimeService;
 const { Check } = healthpb.Health;
@@ -24,7 +25,7 @@ async function serve(address: string, registration: RpcRegistration): Promise<Rp
 }
 
 function dial(address: string): RpcChannel {
-  const channel = createExternalGrpcClient().connect(address, undefined);
+  const channel = createGrpcJsClient().connect(address, undefined);
   onTestFinished(() => channel.close());
   return channel;
 }

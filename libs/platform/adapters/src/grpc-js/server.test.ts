@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { RpcError, rpcStatus, unary } from "@keelson/ports";
-import { podresources } from "@keelson/wire/plugins";
-import { createExternalGrpcClient, createGrpcJsServer } from "./mod.ts";
+import { podresources } from "@keelson/wire/external";
+import { createGrpcJsClient, createGrpcJsServer } from "./mod.ts";
 
 test("unary calls on a Unix socket", async () => {
   const directory = mkdtempSync(join(tmpdir(), "keelson-grpc-"));
@@ -19,7 +19,7 @@ test("unary calls on a Unix socket", async () => {
   const listen = (path: string) =>
     createGrpcJsServer().listen({ address: `unix:${directory}/${path}`, tls: undefined, maxRequestBytes: 64 }, [get]);
   const listener = await listen("a.sock");
-  const channel = createExternalGrpcClient().connect(listener.address, undefined);
+  const channel = createGrpcJsClient().connect(listener.address, undefined);
   expect(await channel.unary(Get, { podName: "web" })).toMatchObject({ podResources: { name: "web" } });
   await expect(channel.unary(Get, {})).rejects.toMatchObject({ status: rpcStatus.notFound, message: "no pod" });
   await expect(channel.unary(Get, { podName: "x".repeat(99) })).rejects.toMatchObject({

@@ -1,4 +1,4 @@
-// Generated from proto/ (cri/v1.proto, etcd/health.proto, externaljwt/v1.proto, kms/v2.proto, plugins/csi.proto, plugins/device-plugin.proto, plugins/dra.proto, plugins/pod-resources.proto, plugins/pods.proto, plugins/registration.proto) by libs/platform/wire/gen. Do not edit; run `npm run gen`.
+// Generated from proto/ (cri/v1.proto, externaljwt/v1.proto, kms/v2.proto, plugins/csi.proto, plugins/device-plugin.proto, plugins/dra.proto, plugins/pod-resources.proto, plugins/pods.proto, plugins/registration.proto) by libs/platform/wire/gen. Do not edit; run `npm run gen`.
 export const externalApis: object = { nested: {
   runtime: { nested: {
     v1: { nested: {
@@ -153,15 +153,6 @@ export const externalApis: object = { nested: {
       ListMetricDescriptorsResponse: {"fields":{"descriptors":{"rule":"repeated","type":"MetricDescriptor","id":1}}},
       ListPodSandboxMetricsRequest: {"fields":{}},
       ListPodSandboxMetricsResponse: {"fields":{"podMetrics":{"rule":"repeated","type":"PodSandboxMetrics","id":1,"protoName":"pod_metrics"}}},
-    } },
-  } },
-  grpc: { nested: {
-    health: { nested: {
-      v1: { nested: {
-        HealthCheckRequest: {"fields":{"service":{"type":"string","id":1}}},
-        HealthCheckResponse: {"fields":{"status":{"type":"ServingStatus","id":1}},"nested":{"ServingStatus":{"values":{"UNKNOWN":0,"SERVING":1,"NOT_SERVING":2,"SERVICE_UNKNOWN":3}}}},
-        Health: {"methods":{"Check":{"requestType":"HealthCheckRequest","responseType":"HealthCheckResponse"},"Watch":{"requestType":"HealthCheckRequest","responseType":"HealthCheckResponse","responseStream":true}}},
-      } },
     } },
   } },
   v1: { nested: {

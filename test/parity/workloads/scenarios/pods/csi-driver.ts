@@ -4,7 +4,7 @@ import { mkdirSync } from "node:fs";
 import { createGrpcJsServer } from "@keelson/adapters/grpc-js";
 import type { CSIDriverSpec } from "@keelson/api";
 import { unary } from "@keelson/ports";
-import { csi, pluginregistration } from "@keelson/wire/plugins";
+import { csi, pluginregistration } from "@keelson/wire/external";
 import type { Context } from "../../scenario.ts";
 
 export type ScenarioDriver = {

@@ -1,7 +1,7 @@
 // Requests the version of the host's container runtime over CRI v1, as the kubelet will.
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { messageOf } from "@keelson/base";
-import { criv1 } from "@keelson/wire";
+import { criv1 } from "@keelson/wire/external";
 
 const timeoutMs = 30_000;
 

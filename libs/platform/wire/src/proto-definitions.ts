@@ -1,42 +1,76 @@
-// Service, method and message definitions, loaded by protobufjs from the descriptors of proto/. Messages have the shape of the
-// types in @keelson/wire: every field is present with its default, except absent messages; 64-bit integers are numbers, or
+// Codecs that protobufjs builds from the descriptors of proto/. Messages have the shape of the
+// generated types: every field is present with its default, except absent messages; 64-bit integers are numbers, or
 // bigints where the .proto says `jstype = JS_STRING`.
 import protobuf, { type FieldBase, type INamespace, type Type } from "protobufjs/light.js";
-import { emptyBytes, must } from "@keelson/base";
+import { emptyBytes, type Init, messageOf, must } from "@keelson/base";
 import type { RpcMethod } from "@keelson/ports";
+import { WireError } from "./byte-reader.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
+export interface MessageCodec<Message> {
+  readonly encode: (message: Init<Message>) => Uint8Array;
+  readonly decode: (bytes: Uint8Array) => Message;
+}
+
+/** Nothing is looked up or compiled before its first use. */
 export class ProtoDefinitions {
-  readonly #root: protobuf.Root;
-  readonly #methods = new Map<string, RpcMethod<unknown, unknown>>();
+  readonly #descriptor: INamespace;
+  #loaded: protobuf.Root | undefined;
 
   constructor(descriptor: INamespace) {
-    this.#root = protobuf.Root.fromJSON(descriptor);
+    this.#descriptor = descriptor;
   }
 
-  /** The method at `/package.Service/Method`. It must be defined. */
-  method<Request, Response>(path: string): RpcMethod<Request, Response> {
-    let method = this.#methods.get(path);
-    if (method === undefined) this.#methods.set(path, (method = this.#load(path)));
-    return method as RpcMethod<Request, Response>;
+  /** The message `package.Message`. */
+  message<Message>(name: string): MessageCodec<Message> {
+    return codecOf(() => this.#root.lookupType(name));
   }
 
-  #load(path: string): RpcMethod<unknown, unknown> {
+  /** The method at `/package.Service/Method`. */
+  method<Request, Response>(
+    path: string,
+    { requestStream = false, responseStream = false } = {},
+  ): RpcMethod<Request, Response> {
+    const request = codecOf<Request>(() => this.#resolve(path).resolvedRequestType);
+    const response = codecOf<Response>(() => this.#resolve(path).resolvedResponseType);
+    return {
+      path,
+      requestStream,
+      responseStream,
+      encodeRequest: request.encode,
+      decodeRequest: request.decode,
+      encodeResponse: response.encode,
+      decodeResponse: response.decode,
+    };
+  }
+
+  get #root(): protobuf.Root {
+    return (this.#loaded ??= protobuf.Root.fromJSON(this.#descriptor));
+  }
+
+  #resolve(path: string): protobuf.Method {
     const [, service = "", name = ""] = path.split("/");
     const method = must(this.#root.lookupService(service).methods[name], `${path} is defined in proto/`);
     method.resolve();
-    const request = must(method.resolvedRequestType ?? undefined, "a method has a request type");
-    const response = must(method.resolvedResponseType ?? undefined, "a method has a response type");
-    return {
-      path,
-      requestStream: method.requestStream === true,
-      responseStream: method.responseStream === true,
-      encodeRequest: (message) => request.encode(toProtobuf(request, message)).finish(),
-      decodeRequest: (bytes) => fromProtobuf(request, request.decode(bytes)),
-      encodeResponse: (message) => response.encode(toProtobuf(response, message)).finish(),
-      decodeResponse: (bytes) => fromProtobuf(response, response.decode(bytes)),
-    };
+    return method;
+  }
+}
+
+function codecOf<Message>(lookUp: () => Type | null): MessageCodec<Message> {
+  let found: Type | undefined;
+  const type = (): Type => (found ??= must(lookUp() ?? undefined, "the message is defined in proto/"));
+  return {
+    encode: (message) => type().encode(toProtobuf(type(), message)).finish(),
+    decode: (bytes) => fromProtobuf(type(), decode(type(), bytes)) as Message,
+  };
+}
+
+function decode(type: Type, bytes: Uint8Array): unknown {
+  try {
+    return type.decode(bytes);
+  } catch (error) {
+    throw new WireError(messageOf(error));
   }
 }
 
