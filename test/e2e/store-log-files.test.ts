@@ -117,7 +117,7 @@ test("space comes back, erased values leave the files, and damage ends the membe
   rmSync(path);
   store.spawn(1);
   expect(await store.ended(1)).toBe(1);
-  expect(store.logOf(1)).toContain("because it is missing");
+  expect(store.logOf(1)).toContain("it is missing");
 });
 
 test(

@@ -27,7 +27,7 @@ export const logBugs: readonly PlantedBug[] = [
     name: "entry-not-checked",
     what: "a value is read from a damaged file without its checksum",
     file: `${log}/log-file.ts`,
-    find: "checksumOfEntry(id, bytes) === checksum",
+    find: "crc32c(bytes, this.checksumSeedAt(slot), start, end) === this.checksumAt(slot)",
     replace: "true",
     // One flipped bit in a file often misses the values that clients read before the member is replaced.
     setting: [

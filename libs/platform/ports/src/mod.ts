@@ -7,6 +7,7 @@ export type { CipherKey, CipherName, Ciphers } from "./ciphers.ts";
 export type { Clock, Timer } from "./clock.ts";
 export type { Compression } from "./compression.ts";
 export type { ConnectionListener, Connections } from "./connections.ts";
+export { type Damage, DamageError, type DamageListener, type ValueName } from "./damage.ts";
 export type { DatagramPeer, Datagrams, DatagramSocket } from "./datagrams.ts";
 export type { Disk, DiskFile } from "./disk.ts";
 export type { Entropy } from "./entropy.ts";

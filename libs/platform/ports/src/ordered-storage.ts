@@ -1,5 +1,7 @@
 // Synchronous ordered key-value tables under the MVCC store: lmdb in production, an in-memory tree in tests and the
 // simulator. There is one writer; its uncommitted state is visible only inside `write`.
+// A table returns what was written, and all of it. Otherwise the read throws DamageError. Checking `files` is left to the caller.
+import type { DamageListener } from "./damage.ts";
 
 export interface OrderedTable {
   /** The value, or undefined. The bytes stay valid after the call and must not be changed, nor may those handed to `put`. */
@@ -108,6 +110,10 @@ export interface OrderedStorage {
   flush(when?: FlushTime): Promise<void>;
   /** Writes the deferred changes, and returns what a commit would then hold. Not inside `write`. */
   snapshot?(): TablesSnapshot;
+  /** Registers who is told of damage to the tables, also of that which a commit finds. Nothing is committed after it. */
+  onDamage?(listener: DamageListener): void;
+  /** Checks the stored tables, about a mebibyte in each step. Writes may run between steps. Throws DamageError. */
+  scrub?(): Iterable<void>;
   /** True while a commit waits for disk space. */
   readonly isFull?: boolean;
   /** Absent where commits cannot lag. */

@@ -19,8 +19,10 @@ import type { StateCopies } from "./copy/state-copies.ts";
 import type { DatabaseLoader } from "./database/database-loader.ts";
 import type { LogMaintenance } from "./log-maintenance.ts";
 import type { Permissions } from "./permissions.ts";
+import type { Scrub } from "./scrub.ts";
 import type { SessionView } from "./sessions/session-table.ts";
 import type { Rebirth } from "./new-history.ts";
+import type { StoredValues } from "./stored-values.ts";
 
 /** An etcd error: the gRPC status and the full message text. */
 export interface EtcdError {
@@ -238,6 +240,8 @@ export interface StoreState {
    * `appliedIndex` are skipped; the rest must follow without a gap. Never throws for what an entry contains.
    */
   applyStep(entries: readonly StateEntry[]): ApplyResult[];
+  /** True once a write has thrown. Memory is ahead of the tables, so the state must be opened again. */
+  readonly isBroken: boolean;
   /** True while the entry after `appliedIndex` has begun and not finished. */
   readonly isApplying: boolean;
   /** Applies all of the entries without a pause, for tools that serve nobody meanwhile. */
@@ -282,6 +286,8 @@ export interface StoreState {
   erase(erasure: Erasure): Iterable<void>;
 
   readonly logMaintenance: LogMaintenance;
+  readonly scrub: Scrub;
+  readonly values: StoredValues;
   /** True while compacted rows, or those of a large delete, wait for `sweep`. */
   readonly sweepPending: boolean;
 

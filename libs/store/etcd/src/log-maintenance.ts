@@ -1,6 +1,6 @@
 // The background work on the value log, and what else keeps erased values off the disk, as a member's loops see it.
 import { text, utf8 } from "@keelson/base";
-import type { MvccStore, Steps } from "@keelson/mvcc";
+import type { MvccStore } from "@keelson/mvcc";
 import type { OrderedTable } from "@keelson/ports";
 
 /** This row holds `walPurgedRevision`. The root table is the member's own, so no snapshot changes it. */
@@ -68,10 +68,8 @@ export class LogMaintenance {
     if (revision > reclaimer.purgedRevision) this.#state.write(() => reclaimer.purge(revision));
   }
 
-  /** Checks the next file, after the last one the first. Throws AppError `storage.damaged`. */
-  *scrub(): Steps {
-    const store = this.#state.store();
-    const steps = store.reclaimer.scrub();
-    while (store === this.#state.store() && steps.next().done !== true) yield;
+  /** Marks one more file, after the last one the first, so that `reclaim` removes its swept values. */
+  purgeNext(): void {
+    this.#state.store().reclaimer.purgeNext();
   }
 }

@@ -13,7 +13,7 @@ import {
   type Term,
   term,
 } from "@keelson/base";
-import type { DeferredChanges, FlushTime, OrderedStorage, Sha256 } from "@keelson/ports";
+import type { DamageListener, DeferredChanges, FlushTime, OrderedStorage, Sha256 } from "@keelson/ports";
 import {
   currentGeneration,
   type Erasure,
@@ -56,9 +56,10 @@ import { EntryApplier } from "./entry-applier.ts";
 import { ok, refused } from "./errors.ts";
 import { hashSteps } from "./hash-kv.ts";
 import { heldSteps } from "./held-reads.ts";
-import { LogMaintenance } from "./log-maintenance.ts";
+import { LogMaintenance, type MaintainedState } from "./log-maintenance.ts";
 import { Pin, readTxnSteps } from "./pinned-revision.ts";
 import { answerRange, queryOf, revisionError } from "./range-request.ts";
+import { Scrub } from "./scrub.ts";
 import type { SessionView } from "./sessions/session-table.ts";
 import {
   clearState,
@@ -68,13 +69,14 @@ import {
   removeLeftovers,
   type StateInstance,
 } from "./state-instance.ts";
+import { StoredValues } from "./stored-values.ts";
 
 export interface StoreStateOptions {
   readonly storage: OrderedStorage;
   /** Tests make it small, so that small requests take many steps. Members may differ in it. */
   readonly stepSize?: StepSize | undefined;
-  /** Is told when a read finds a damaged file, before that read throws AppError `storage.damaged`. */
-  readonly onDamage?: ((error: AppError) => void) | undefined;
+  /** Is told of all damage that is found once the state is open. */
+  readonly onDamage?: DamageListener | undefined;
   /** Lets a copy between two members leave out the files that both have. */
   readonly sha256?: (() => Sha256) | undefined;
 }
@@ -89,17 +91,21 @@ export function* openStoreState(options: StoreStateOptions): Steps<StoreState> {
   yield* convertState(options.storage, options.stepSize);
   const state = new StateMachine(options);
   yield* state.undoInterrupted();
+  if (options.onDamage !== undefined) options.storage.onDamage?.(options.onDamage);
   return state;
 }
 
 class StateMachine implements StoreState, DeferredChanges {
   readonly #storage: OrderedStorage;
   readonly #onDamage: StoreStateOptions["onDamage"];
-  readonly logMaintenance = new LogMaintenance({
+  readonly #maintained: MaintainedState = {
     store: () => this.#state.store,
     root: () => this.#storage.table("root"),
     write: (body) => this.#write(body),
-  });
+  };
+  readonly logMaintenance = new LogMaintenance(this.#maintained);
+  readonly values = new StoredValues(this.#maintained);
+  readonly scrub: Scrub;
   readonly copies: StateCopies;
   #state: StateInstance;
   #applier: EntryApplier;
@@ -111,7 +117,8 @@ class StateMachine implements StoreState, DeferredChanges {
     this.#storage = storage;
     this.#onDamage = onDamage;
     const target = (): LoadTarget => this.#loadTarget();
-    this.copies = new StateCopies({ storage, current: () => this.#state, target, onDamage, sha256 });
+    this.copies = new StateCopies({ storage, current: () => this.#state, target, sha256 });
+    this.scrub = new Scrub(storage, () => this.#state.store);
     storage.defer(this);
     this.#state = openState(storage, currentGeneration(storage), { stepSize, onDamage });
     removeLeftovers(storage, this.#state);
@@ -208,6 +215,10 @@ class StateMachine implements StoreState, DeferredChanges {
     const reached = this.#state.store.position.appliedIndex;
     const fresh = entries.filter((entry) => entry.index > reached);
     return fresh.length === 0 ? [] : this.#write(() => this.#applier.step(fresh));
+  }
+
+  get isBroken(): boolean {
+    return this.#broken !== undefined;
   }
 
   get isApplying(): boolean {

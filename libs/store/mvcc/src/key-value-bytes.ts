@@ -6,6 +6,7 @@
 // ID of a log entry in place of the value's bytes. One of data format 3 has `tagReference` and no ID (old-tables.ts). The
 // functions here read all forms. The generated decoder rejects a reference.
 import { allocateBytes, assert, crc32c, lengthOfVarint, putVarint, readVarint } from "@keelson/base";
+import type { ValueName } from "@keelson/ports";
 import { mvccpb } from "@keelson/wire";
 
 const tagKey = 0x0a;
@@ -104,6 +105,11 @@ export function createRevisionOf(kv: Uint8Array): number {
 /** mod_revision. */
 export function modRevisionOf(kv: Uint8Array): number {
   return numberField(kv, tagMod);
+}
+
+/** The name under which other members know its value. */
+export function valueNameOf(kv: Uint8Array): ValueName {
+  return { key: copyOfKey(kv), modRevision: modRevisionOf(kv) };
 }
 
 /** The number of puts since the key was created; 0 in a delete event. */

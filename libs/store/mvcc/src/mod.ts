@@ -28,5 +28,6 @@ export { GrowingBytes } from "./growing-bytes.ts";
 export { type FilesToCopy, listedFileBytes } from "./log/entry-log.ts";
 export { OldTables } from "./old-tables.ts";
 export { FileCopy } from "./log/file-copy.ts";
+export { findReference } from "./value-names.ts";
 export { KeySorter } from "./key-sorter.ts";
 export { openBatch } from "./reader/revision-batch.ts";

@@ -2,7 +2,7 @@
 // compactions change it. `settle` writes the deferred rows, so that the tables are consistent when they are committed.
 // Every mutating method runs inside one `storage.write`. After a write that threw, discard the object, because its
 // memory is ahead of the tables.
-import type { OrderedStorage } from "@keelson/ports";
+import type { DamageListener, OrderedStorage } from "@keelson/ports";
 import { assert, crc32c, emptyBytes, text, utf8 } from "@keelson/base";
 import { mvccpb, storepb } from "@keelson/wire";
 import type { RevisionRecord } from "./contract.ts";
@@ -21,7 +21,6 @@ import type { StoredRevision } from "./reader/stored-revision.ts";
 import { sweepSteps } from "./sweep.ts";
 import { keyOf, modRevisionOf, summaryOf } from "./key-value-bytes.ts";
 import { undoEvents } from "./undo-log.ts";
-import type { DamageListener } from "./log/entry-log.ts";
 import {
   type LeaseChange,
   liveBytesOf,
@@ -47,6 +46,7 @@ export class MvccStore {
   readonly log: RevisionLog;
   readonly valueLog: StoreParts["valueLog"];
   readonly reclaimer: StoreParts["reclaimer"];
+  readonly scrubber: StoreParts["scrubber"];
   readonly #parts: StoreParts;
   readonly #counters: StoreCounters;
   #compacted: number;
@@ -87,6 +87,7 @@ export class MvccStore {
     this.log.lastFinished = revision;
     this.valueLog = this.#parts.valueLog;
     this.reclaimer = this.#parts.reclaimer;
+    this.scrubber = this.#parts.scrubber;
     this.#reusedTxn = new WriteTxn(this.#parts, this.#counters);
     // A segment's revisions count as swept before its rows are deleted, so a restart may have come in between.
     const [leftOver] = this.tables.events.range(encodeU64(0), encodeU64(this.#swept), { limit: 1, keysOnly: true });

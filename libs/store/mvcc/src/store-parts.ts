@@ -1,17 +1,19 @@
 // The parts of a store, for code that changes several of them together: transactions, sweeping and loading.
+import type { DamageListener } from "@keelson/ports";
 import { deferringTables } from "./deferring-tables.ts";
 import { HistoryIndex } from "./history-index.ts";
 import { KeyCounts } from "./key-counts.ts";
-import { adviceFor } from "./log/damage-advice.ts";
-import { type DamageListener, EntryLog } from "./log/entry-log.ts";
+import { EntryLog } from "./log/entry-log.ts";
 import { LoggedRecords } from "./log/logged-records.ts";
 import { LoggedValues } from "./log/logged-values.ts";
 import { Reclaimer } from "./log/reclaimer.ts";
+import { Scrubber } from "./log/scrubber.ts";
 import { RangeTombstones } from "./range-tombstones.ts";
 import { RevisionLog } from "./revision-log.ts";
 import type { StepSize } from "./steps.ts";
 import type { Tables } from "./tables.ts";
 import { UndoLog } from "./undo-log.ts";
+import { nameValues } from "./value-names.ts";
 
 export interface StoreParts {
   readonly tables: Tables;
@@ -20,6 +22,7 @@ export interface StoreParts {
   readonly records: LoggedRecords;
   /** The background work on the value log. */
   readonly reclaimer: Reclaimer;
+  readonly scrubber: Scrubber;
   readonly log: RevisionLog;
   readonly history: HistoryIndex;
   readonly rangeTombstones: RangeTombstones;
@@ -33,14 +36,15 @@ export function openParts(stored: Tables, stepSize: StepSize, onDamage?: DamageL
   const valueLog = new EntryLog(tables.meta, tables.files, onDamage);
   const values = new LoggedValues(valueLog, tables);
   const records = new LoggedRecords(valueLog, tables);
-  valueLog.adviceFor = (id) => adviceFor(id, tables, records);
+  const log = new RevisionLog({ tables, records, values }, stepSize);
   return {
     tables,
     valueLog,
     values,
     records,
     reclaimer: new Reclaimer(valueLog, stepSize),
-    log: new RevisionLog({ tables, records, values }, stepSize),
+    scrubber: new Scrubber(valueLog, stepSize, (ids) => nameValues({ tables, log }, ids)),
+    log,
     history: new HistoryIndex(tables),
     rangeTombstones,
     counts: new KeyCounts(tables.current, tables.counts),

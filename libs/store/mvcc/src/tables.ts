@@ -1,8 +1,8 @@
 // The tables of one state. A storage holds up to two generations of them: the current one, and the one being filled
 // while a snapshot is installed. The root row names the current one.
-import type { OrderedStorage, OrderedTable, RangeOptions, StorageFiles, TableEntry } from "@keelson/ports";
+import type { OrderedStorage, OrderedTable, RangeOptions, TableEntry } from "@keelson/ports";
 import { text, utf8 } from "@keelson/base";
-import { generationFiles } from "./log/generation-files.ts";
+import { type GenerationFiles, generationFiles } from "./log/generation-files.ts";
 import { WideTable } from "./wide-table.ts";
 
 /** Which of the storage's two sets of tables a state uses. */
@@ -39,7 +39,7 @@ export interface Tables {
   /** Small cluster-wide state (users, roles, the downgrade target), by name. */
   readonly settings: OrderedTable;
   /** The files of the value log. */
-  readonly files: StorageFiles;
+  readonly files: GenerationFiles;
 }
 
 /** The row of the table `meta` that holds a storepb.MetaRow. */

@@ -145,8 +145,14 @@ export const reclaimCheckMs = 1_000;
 export const reclaimLagPauseMs = 50;
 /** The steps, of a mebibyte each, with which a stopping member goes on removing erased values from those files. */
 export const stopPurgeStepsMax = 128;
-/** One file of the log is checked for damage at this interval, a multiple of `reclaimCheckMs`. */
-export const logScrubMs = 30_000;
+/** At this interval, a multiple of `reclaimCheckMs`, one more file of the log is rid of its swept values. */
+export const logPurgeMs = 30_000;
+
+/** How often the scrub looks at the files in which damage has been met. */
+export const scrubSuspectsMs = 1_000;
+/** At this interval, a multiple of that, the scrub takes so many steps of a mebibyte in the index, and as many in the log. */
+export const scrubRoundMs = 10_000;
+export const scrubStepsPerRound = 16;
 
 /** The pause after a defragmentation that was to remove erased values has failed. */
 export const tablePurgeRetryMs = 60_000;

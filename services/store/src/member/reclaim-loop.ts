@@ -1,26 +1,25 @@
-// Rewrites the files of the log without their swept and erased values, and checks them for damage. It works in steps
+// Rewrites the files of the log without their swept and erased values. It works in steps
 // between batches, so that neither writes nor reads wait for it.
 import { AppError } from "@keelson/base";
+import { DamageError } from "@keelson/ports";
 import { isDiskFull } from "@keelson/replication";
-import { logScrubMs, reclaimCheckMs, reclaimLagPauseMs, stopPurgeStepsMax, sweepPauseMs } from "./limits.ts";
+import { logPurgeMs, reclaimCheckMs, reclaimLagPauseMs, stopPurgeStepsMax, sweepPauseMs } from "./limits.ts";
+import { runScrubLoop } from "./scrub-loop.ts";
 import type { StoreNode } from "./store-node.ts";
 
 /** Runs until the member stops. */
 export function runReclaimLoop(node: StoreNode): void {
+  runScrubLoop(node);
   const { logMaintenance } = node.state;
   node.options.scope.run("reclaim", async (scope) => {
     try {
       for (let round = 1; !scope.stopped; round++) {
         while (!scope.stopped && mayWrite(node) && logMaintenance.reclaim()) await pause(node);
-        if (round % (logScrubMs / reclaimCheckMs) === 0) {
-          const steps = logMaintenance.scrub();
-          while (!scope.stopped && steps.next().done !== true) await scope.sleep(sweepPauseMs);
-        }
+        if (round % (logPurgeMs / reclaimCheckMs) === 0) logMaintenance.purgeNext();
         await scope.sleep(reclaimCheckMs);
       }
     } catch (error) {
-      // The state has reported the damage, which ends the member.
-      if (!(error instanceof AppError && error.code === "storage.damaged")) throw error;
+      if (!(error instanceof DamageError)) throw error; // the state has reported it
     }
   });
 }

@@ -21,6 +21,6 @@ test.each([{ foundBy: "a range" }, { foundBy: "the scrub" }])("$foundBy finds it
   if (foundBy === "the scrub") range(); // the file is mapped from now on
   for (const path of globSync(`${directory}/log/*`)) rmSync(path);
 
-  expect(foundBy === "a range" ? range : () => [...state.logMaintenance.scrub()]).toThrow(/is damaged.*ENOENT/);
+  expect(foundBy === "a range" ? range : () => [...state.scrub.presence()]).toThrow(/is damaged.*ENOENT/);
   expect(reported).toEqual(["storage.damaged"]);
 });

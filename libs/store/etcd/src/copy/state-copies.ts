@@ -17,7 +17,6 @@ export interface CopiedState {
   readonly storage: OrderedStorage;
   readonly current: () => StateInstance;
   readonly target: () => LoadTarget;
-  readonly onDamage: ((error: AppError) => void) | undefined;
   /** Without it no file is reused. */
   readonly sha256: (() => Sha256) | undefined;
 }
@@ -94,7 +93,6 @@ export class StateCopies {
     try {
       yield* chunks;
     } catch (error) {
-      if (error instanceof AppError && error.code === "storage.damaged") this.#state.onDamage?.(error);
       if (error instanceof AppError && error.code === "storage.snapshot-expired") this.#prefersDump = true;
       throw error;
     }

@@ -1,9 +1,9 @@
 // Streams a state as a copy (copy-frames.ts). It is what a commit at the moment of the call would leave on the disk. The
 // tables travel as rows, so nothing in the database's free pages does. They go first, because their snapshot makes the
 // database grow, while a held file only stays.
-import { utf8 } from "@keelson/base";
+import { AppError, utf8 } from "@keelson/base";
 import { FileCopy, type FilesToCopy, GrowingBytes } from "@keelson/mvcc";
-import type { Sha256, TableEntry, TablesSnapshot } from "@keelson/ports";
+import { DamageError, type Sha256, type TableEntry, type TablesSnapshot } from "@keelson/ports";
 import { storepb } from "@keelson/wire";
 import { copyPieceBytes, copyRowsBytes } from "../limits.ts";
 import type { StateInstance } from "../state-instance.ts";
@@ -30,7 +30,7 @@ export function pinCopy(
   const stored = store.tables.files;
   const files = logFiles.map((file) => {
     const row = file.toRow();
-    return { name: file.name, row, copy: new FileCopy(row, stored) };
+    return { name: file.name, row, copy: leavingDamageToScrub(new FileCopy(row, stored), file) };
   });
   const releaseFiles = stored.hold();
   const write = function* (): Generator<Uint8Array, void> {
@@ -61,6 +61,26 @@ export function pinCopy(
   return { chunks: write(), release, isReplaced: false };
 }
 
+type FileReader = Pick<FileCopy, "bytesLeft" | "read">;
+
+/** Damage ends the copy, and makes the file a suspect. Only the scrub can say which values are lost, or whether any is live. */
+function leavingDamageToScrub(copy: FileCopy, file: FilesToCopy["files"][number]): FileReader {
+  return {
+    get bytesLeft() {
+      return copy.bytesLeft;
+    },
+    read(out) {
+      try {
+        copy.read(out);
+      } catch (error) {
+        if (!(error instanceof DamageError)) throw error;
+        file.isSuspect = true;
+        throw new AppError("file.unreadable", error.message, { retryable: true });
+      }
+    },
+  };
+}
+
 function* tableFrames(frames: CopyFrameWriter, name: string, rows: Iterable<TableEntry>): Generator<Uint8Array, void> {
   const payload = new GrowingBytes();
   let isNamed = false;
@@ -77,7 +97,7 @@ function* tableFrames(frames: CopyFrameWriter, name: string, rows: Iterable<Tabl
 }
 
 /** Reads the file to its end, through `buffer`. */
-function digestOf(copy: FileCopy, hash: Sha256, buffer: Uint8Array): Uint8Array {
+function digestOf(copy: FileReader, hash: Sha256, buffer: Uint8Array): Uint8Array {
   while (copy.bytesLeft > 0) {
     const piece = buffer.subarray(0, copy.bytesLeft);
     copy.read(piece);
@@ -86,7 +106,7 @@ function digestOf(copy: FileCopy, hash: Sha256, buffer: Uint8Array): Uint8Array 
   return hash.digest();
 }
 
-function* fileFrames(frames: CopyFrameWriter, name: string, copy: FileCopy): Generator<Uint8Array, void> {
+function* fileFrames(frames: CopyFrameWriter, name: string, copy: FileReader): Generator<Uint8Array, void> {
   while (copy.bytesLeft > 0)
     yield frames.filled(frameKinds.bytes, Math.min(copy.bytesLeft, copyPieceBytes), (out) => copy.read(out));
   yield frames.frame(frameKinds.file, utf8(name));

@@ -6,18 +6,27 @@ import { MemoryStorage } from "@keelson/sim";
 import { expect, test } from "vitest";
 import { runAtOnce } from "../steps.ts";
 import { EntryLog } from "./entry-log.ts";
+import { FileCopy } from "./file-copy.ts";
+import { generationFiles } from "./generation-files.ts";
 import { slotBytes } from "./log-file.ts";
 import { Reclaimer } from "./reclaimer.ts";
+import { Scrubber } from "./scrubber.ts";
 
 function open(storage: MemoryStorage) {
-  const log = new EntryLog(storage.table("meta"), storage.files);
+  const files = generationFiles(storage.files, "a");
+  const log = new EntryLog(storage.table("meta"), files);
   storage.defer({ bytes: 0, settle: () => log.settle() });
-  storage.write(() => log.strayFiles().forEach((name) => storage.files.remove(name)));
+  storage.write(() => log.strayFiles().forEach((name) => files.remove(name)));
   const reclaimer = new Reclaimer(log, { rows: 1, bytes: 1_000 });
   const reclaim = (stepsMax = 100_000): void => {
     for (let i = 0; i < stepsMax && reclaimer.plan({ isSweeping: false }); i++) storage.write(() => reclaimer.step());
   };
   return { log, reclaimer, reclaim };
+}
+
+function read(log: EntryLog, id: number, length: number): Uint8Array | undefined {
+  const bytes = new Uint8Array(length);
+  return log.copyTo(id, bytes, 0) ? bytes : undefined;
 }
 
 const bytesOf = (prng: Prng): Uint8Array => Uint8Array.from({ length: 1 + prng.below(40) }, () => prng.below(256));
@@ -54,7 +63,7 @@ test.each([1, 2, 3, 4, 5, 6])("the log equals a map (seed %d)", async (seed) => 
       model = new Map(durable);
       opened = open(storage);
     }
-    if (step % 100 === 99) for (const [id, bytes] of model) deepEqual(opened.log.read(id), bytes);
+    if (step % 100 === 99) for (const [id, bytes] of model) deepEqual(read(opened.log, id, bytes?.length ?? 0), bytes);
   }
   storage.write(() => opened.reclaimer.purge());
   opened.reclaim();
@@ -90,17 +99,28 @@ test("a rewrite waits for room on the disk, but a file without live entries need
 test("a flipped bit anywhere in an open file is found, and never read as data", () => {
   const prng = createPrng("flips");
   const storage = new MemoryStorage();
-  const { log, reclaimer } = open(storage);
+  const { log } = open(storage);
+  const scrubber = new Scrubber(log, { rows: 1, bytes: 1_000 }, function* () {
+    yield;
+    return new Map();
+  });
   const entries = Array.from({ length: 4 }, () => bytesOf(prng));
   storage.write(() => [entries.map((bytes) => log.append(bytes)), log.seal()]);
   const file = must(storage.files.open(storage.files.list().join()), "there is one file");
   const stored = file.read(0, file.size);
-  const readAll = (): void => entries.forEach((bytes, i) => deepEqual(log.read(i + 1) ?? log.missing(i + 1), bytes));
+  const readAll = (): void =>
+    entries.forEach((bytes, i) => deepEqual(read(log, i + 1, bytes.length) ?? log.missing(i + 1), bytes));
+  const copyAll = (): void => {
+    const copy = new FileCopy(must(log.files[0], "there is one file").toRow(), generationFiles(storage.files, "a"));
+    while (copy.bytesLeft > 0) copy.read(new Uint8Array(Math.min(copy.bytesLeft, 1 + prng.below(30))));
+  };
   readAll();
+  copyAll();
   for (const [at, byte] of stored.entries()) {
     stored[at] = byte ^ (1 << prng.below(8));
     expect(readAll).toThrow("is damaged");
-    expect(() => runAtOnce(reclaimer.scrub())).toThrow("is damaged");
+    expect(() => runAtOnce(scrubber.checkAll())).toThrow("is damaged");
+    expect(copyAll).toThrow("is damaged");
     stored[at] = byte;
   }
 });

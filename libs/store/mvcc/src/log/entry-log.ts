@@ -9,24 +9,22 @@
 //   3. A file has a live entry. It is removed with its last one.
 //   4. A rewrite keeps every live entry of its sources.
 //   5. After `settle`, every live entry is in a file, and the manifest lists exactly those files.
-import { type AppError, assert, concatBytes, firstPassing, must, prefixEnd } from "@keelson/base";
-import type { OrderedTable, StorageFiles } from "@keelson/ports";
+import { assert, concatBytes, firstPassing, must, prefixEnd } from "@keelson/base";
+import { DamageError, type DamageListener, type OrderedTable } from "@keelson/ports";
 import { ByteReader, storepb } from "@keelson/wire";
+import { valueNameOf } from "../key-value-bytes.ts";
 import { logFileBytes, logFileEntriesMax } from "../limits.ts";
 import { decodeU64, encodeU64 } from "../row-keys.ts";
-import { generalAdvice } from "./damage-advice.ts";
 import { FileBuilder } from "./file-builder.ts";
-import { damagedFile, fileName, type FileSource, LogFile, readFacts, slotBytes } from "./log-file.ts";
+import type { GenerationFiles } from "./generation-files.ts";
+import { fileName, type FileSource, LogFile, readFacts, slotBytes } from "./log-file.ts";
 
 /** The manifest shares the table of the metadata. A file's row has this prefix, then its first ID. */
 const filePrefix = Uint8Array.of(3);
-/** This row holds the next ID, the next sequence number, `purgedRevision` and `scrubbedId`. */
+/** This row holds the next ID, the next sequence number, `purgedRevision` and `purgeRoundId`. */
 const countersKey = Uint8Array.of(4);
 /** Members exchange a copy only if they agree on this. It changes with a copy's frames, and with the layout of any row or file. */
 const copyVersion = 1;
-
-/** Is told of a damaged file, before the read that found it throws. */
-export type DamageListener = (error: AppError) => void;
 
 /** All files of the log, and the names of those that the receiver has. */
 export type FilesToCopy = { readonly files: readonly LogFile[]; readonly offered: ReadonlySet<string> };
@@ -42,12 +40,10 @@ export function listedFileBytes(manifest: OrderedTable): number {
 export class EntryLog {
   /** The files were marked to be purged for the erasures up to this revision. */
   purgedRevision = 0;
-  /** The check for damage continues after this ID. */
-  scrubbedId = 0;
-  /** What the operator can do about a damaged entry. Only the owner of the log knows what an entry holds. */
-  adviceFor: (id: number) => string = () => generalAdvice;
+  /** The round in which each file is purged in turn continues after this ID. */
+  purgeRoundId = 0;
   readonly #manifest: OrderedTable;
-  readonly #storage: StorageFiles;
+  readonly #storage: GenerationFiles;
   readonly #source: FileSource;
   /** By ID. */
   readonly #files: LogFile[] = [];
@@ -61,16 +57,15 @@ export class EntryLog {
   #nextSequence = 1;
   #freedBytes = 0;
 
-  /** Throws AppError `storage.damaged` if a file is missing or has another size. */
-  constructor(manifest: OrderedTable, storage: StorageFiles, onDamage?: DamageListener) {
+  /** Throws DamageError if a file is missing or has another size. */
+  constructor(manifest: OrderedTable, storage: GenerationFiles, onDamage?: DamageListener) {
     this.#manifest = manifest;
     this.#storage = storage;
     let isOpen = false;
     this.#source = {
       open: (name) => storage.open(name),
-      damaged: (name, problem, id) => {
-        const advice = id === undefined ? generalAdvice : this.adviceFor(id);
-        const error = damagedFile(name, `${problem}: ${advice}`);
+      damaged: (damage) => {
+        const error = new DamageError({ ...damage, file: storage.pathOf(damage.file) });
         if (isOpen) onDamage?.(error);
         return error;
       },
@@ -80,7 +75,7 @@ export class EntryLog {
       this.#nextId = decodeU64(counters, 0);
       this.#nextSequence = decodeU64(counters, 8);
       this.purgedRevision = decodeU64(counters, 16);
-      this.scrubbedId = decodeU64(counters, 24);
+      this.purgeRoundId = decodeU64(counters, 24);
     }
     for (const { value } of manifest.range(filePrefix, prefixEnd(filePrefix))) {
       this.#insert(this.#files.length, LogFile.fromRow(value, this.#source));
@@ -129,12 +124,58 @@ export class EntryLog {
     return this.#nextId++;
   }
 
-  /** The entry's bytes, valid until the next use of the log; undefined once it is freed. Throws AppError `storage.damaged`. */
-  read(id: number): Uint8Array | undefined {
-    if (id >= this.#firstOpenId) return this.#freedInOpen.has(id) ? undefined : this.#open.read(id - this.#firstOpenId);
+  /**
+   * Writes the entry's bytes to `out[at]`, or returns false once it is freed. The copy is checked, because a mapped file can
+   * change at any moment. Throws DamageError, which names the value if the entry is that of the key-value `reference`.
+   */
+  copyTo(id: number, out: Uint8Array, at: number, reference?: Uint8Array): boolean {
+    if (id >= this.#firstOpenId) {
+      if (this.#freedInOpen.has(id)) return false;
+      out.set(this.#open.read(id - this.#firstOpenId), at);
+      return true;
+    }
     const file = this.#fileOf(id);
     const slot = file?.find(id) ?? -1;
-    return slot < 0 ? undefined : file?.read(slot);
+    if (file === undefined || slot < 0) return false;
+    const bytes = file.entryUnchecked(slot);
+    const fits = at + bytes.length <= out.length;
+    if (fits) out.set(bytes, at);
+    if (fits && file.isIntact(slot, out, at, at + bytes.length)) return true;
+    throw file.damagedEntry(slot, reference && valueNameOf(reference));
+  }
+
+  /**
+   * Gives a damaged entry its bytes back, in a new file. Returns false, and changes nothing, unless they are those that were
+   * written. An entry that is intact or freed needs none. No rewrite may be under way.
+   */
+  restore(id: number, bytes: Uint8Array): boolean {
+    const file = this.#fileOf(id);
+    const slot = file?.find(id) ?? -1;
+    if (file === undefined || slot < 0) return true;
+    file.checkTable();
+    const stored = file.entryUnchecked(slot);
+    if (file.isIntact(slot, stored)) return true;
+    if (bytes.length !== stored.length || !file.isIntact(slot, bytes)) return false;
+    const sequence = this.#nextSequence++;
+    this.#storage.create(fileName({ ...file.facts, sequence }), file.partsWith(slot, bytes));
+    const restored = file.withSequence(sequence);
+    restored.isSuspect = true; // damage seldom ends with an entry
+    const at = this.#files.indexOf(file);
+    this.#remove(file);
+    this.#insert(at, restored);
+    this.#changed.add(restored);
+    return true;
+  }
+
+  /** False once the entry is freed. */
+  has(id: number): boolean {
+    return id >= this.#firstOpenId ? !this.#freedInOpen.has(id) : (this.#fileOf(id)?.find(id) ?? -1) >= 0;
+  }
+
+  /** The first file with an ID above this one. */
+  fileAfter(id: number): LogFile | undefined {
+    const files = this.#files;
+    return files[firstPassing(0, files.length, (i) => (files[i] as LogFile).facts.lastId > id)];
   }
 
   /** Throws for an entry that must exist and was not found. Either its file is damaged, or that is a programming error. */
@@ -194,7 +235,7 @@ export class EntryLog {
     this.#changed.clear();
     this.#manifest.put(
       countersKey,
-      concatBytes([this.#nextId, this.#nextSequence, this.purgedRevision, this.scrubbedId].map(encodeU64)),
+      concatBytes([this.#nextId, this.#nextSequence, this.purgedRevision, this.purgeRoundId].map(encodeU64)),
     );
   }
 

@@ -22,14 +22,14 @@ export class FileBuilder {
     return this.#data.length + this.#table.length;
   }
 
-  /** Copies an entry, whose ID must be above those before it. */
-  add(id: number, bytes: Uint8Array): void {
+  /** Copies an entry, whose ID must be above those before it. One from another file keeps its checksum. */
+  add(id: number, bytes: Uint8Array, checksum = checksumOfEntry(id, bytes)): void {
     if (this.entries === 0) this.#firstId = id;
     this.#lastId = id;
     this.#data.append(bytes);
     writeU32(this.#slot, slotFields.id, id - this.#firstId);
     writeU32(this.#slot, slotFields.end, this.#data.length);
-    writeU32(this.#slot, slotFields.checksum, checksumOfEntry(id, bytes));
+    writeU32(this.#slot, slotFields.checksum, checksum);
     this.#table.append(this.#slot);
   }
 

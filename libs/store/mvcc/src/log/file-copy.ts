@@ -1,38 +1,58 @@
-// Reads a file of the log for a copy on another member. Each live entry is checked, so that damage does not spread. Freed
-// entries become zeros, so that no erased or compacted value leaves with the file.
-import type { StorageFiles } from "@keelson/ports";
-import { damagedFile, LogFile } from "./log-file.ts";
+// Reads a file of the log for a copy on another member. The bytes are checked after they were copied, so that no damage
+// spreads, whenever it happens. Freed entries become zeros, so that no erased or compacted value leaves with the file.
+import { crc32c } from "@keelson/base";
+import { DamageError, type StorageFiles } from "@keelson/ports";
+import { LogFile } from "./log-file.ts";
 
-/** The constructor and `read` throw AppError `storage.damaged`. */
+/** The constructor and `read` throw DamageError, which nobody else is told. */
 export class FileCopy {
   readonly #file: LogFile;
   #offset = 0;
-  /** The first entry that has not been read to its end. */
+  /** The first entry that has not been read to its end, and the checksum of what has been read of it. */
   #slot = 0;
+  #entryChecksum = 0;
+  #tableChecksum = 0;
 
   /** `row` is the file's row of the manifest, which says what is freed. */
   constructor(row: Uint8Array, files: Pick<StorageFiles, "open">) {
-    this.#file = LogFile.fromRow(row, { open: (name) => files.open(name), damaged: damagedFile });
+    this.#file = LogFile.fromRow(row, {
+      open: (name) => files.open(name),
+      damaged: (damage) => new DamageError(damage),
+    });
   }
 
   get bytesLeft(): number {
     return this.#file.facts.size - this.#offset;
   }
 
-  /** Fills `out` with the next bytes, which must be at most `bytesLeft`. */
+  /** Fills `out` with the next bytes, which must be at most `bytesLeft`. The file is sound only if the last call returns. */
   read(out: Uint8Array): void {
     const file = this.#file;
     const from = this.#offset;
     if (from === 0) file.checkTable();
     out.set(file.readUnchecked(from, out.length));
     this.#offset += out.length;
+    this.#checkEntries(out, from);
+    if (this.#offset > file.tableAt)
+      this.#tableChecksum = crc32c(out, this.#tableChecksum, Math.max(file.tableAt - from, 0));
+    if (this.bytesLeft === 0 && this.#tableChecksum !== file.facts.tableChecksum)
+      throw file.damaged("its table has a wrong checksum");
+  }
+
+  /** `out` has the file's bytes from the offset `from` on. */
+  #checkEntries(out: Uint8Array, from: number): void {
+    const file = this.#file;
     for (; this.#slot < file.facts.entries; this.#slot++) {
-      const start = file.startOf(this.#slot);
-      if (start >= this.#offset) return;
-      const end = file.startOf(this.#slot + 1);
-      if (file.isFreed(this.#slot)) out.fill(0, Math.max(start - from, 0), end - from);
-      else if (start >= from) file.read(this.#slot);
-      if (end > this.#offset) return;
+      const slot = this.#slot;
+      const start = file.startOf(slot) - from;
+      if (start >= out.length) return;
+      const end = file.startOf(slot + 1) - from;
+      const isFreed = file.isFreed(slot);
+      if (start >= 0) this.#entryChecksum = file.checksumSeedAt(slot);
+      if (isFreed) out.fill(0, Math.max(start, 0), end);
+      else this.#entryChecksum = crc32c(out, this.#entryChecksum, Math.max(start, 0), Math.min(end, out.length));
+      if (end > out.length) return;
+      if (!isFreed && this.#entryChecksum !== file.checksumAt(slot)) throw file.damagedEntry(slot);
     }
   }
 }

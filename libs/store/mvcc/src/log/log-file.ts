@@ -8,7 +8,7 @@
 //   varints: sequence, first ID, last ID, entries, size, the table's CRC-32C, freed entries, their bytes, 1 if it must be
 //   purged │ if any entry is freed: one bit for each entry
 import { AppError, crc32c, emptyBytes, firstPassing } from "@keelson/base";
-import type { StoredFile } from "@keelson/ports";
+import type { Damage, DamageError, StoredFile, ValueName } from "@keelson/ports";
 import { ByteReader } from "@keelson/wire";
 import { GrowingBytes } from "../growing-bytes.ts";
 
@@ -29,12 +29,8 @@ export interface FileFacts {
 
 export interface FileSource {
   open(name: string): StoredFile | undefined;
-  /** Reports damage, and returns the error to throw. With `id`, only that entry's bytes are wrong. */
-  damaged(name: string, problem: string, id?: number): AppError;
-}
-
-export function damagedFile(name: string, problem: string): AppError {
-  return new AppError("storage.damaged", `the file ${name} of data/log is damaged, because ${problem}`);
+  /** Reports damage to the file of the name `damage.file`, and returns the error to throw. */
+  damaged(damage: Damage): DamageError;
 }
 
 export function checksumOfEntry(id: number, bytes: Uint8Array): number {
@@ -53,19 +49,20 @@ export function readFacts(row: ByteReader): FileFacts {
   return { sequence: next(), firstId: next(), lastId: next(), entries: next(), size: next(), tableChecksum: next() };
 }
 
-/** Its methods throw AppError `storage.damaged`. A slot is an entry's position in the file. */
+/** Its methods throw DamageError. A slot is an entry's position in the file. */
 export class LogFile {
   readonly facts: FileFacts;
   readonly name: string;
+  /** Where the entries end and the table begins. */
+  readonly tableAt: number;
   /** Its freed entries must leave the disk, however few they are. */
   mustPurge = false;
-  /** A rewrite has found a damaged entry. The file is not rewritten until a check finds that the entry was freed. */
+  /** Damage has been met in it. The file is not rewritten until the scrubber finds it sound. */
   isSuspect = false;
   /** It is no longer part of the log, and must not be read. */
   isRemoved = false;
   readonly #source: FileSource;
   readonly #stored: StoredFile;
-  readonly #tableAt: number;
   #isTableChecked = false;
   #freed: Uint8Array = emptyBytes;
   #freedEntries = 0;
@@ -85,11 +82,10 @@ export class LogFile {
     this.facts = facts;
     this.name = fileName(facts);
     this.#source = source;
-    this.#tableAt = facts.size - facts.entries * slotBytes;
+    this.tableAt = facts.size - facts.entries * slotBytes;
     const stored = source.open(this.name);
-    if (stored === undefined) throw source.damaged(this.name, "it is missing");
-    if (stored.size !== facts.size)
-      throw source.damaged(this.name, `it has ${stored.size} bytes instead of ${facts.size}`);
+    if (stored === undefined) throw this.damaged("it is missing");
+    if (stored.size !== facts.size) throw this.damaged(`it has ${stored.size} bytes instead of ${facts.size}`);
     this.#stored = stored;
   }
 
@@ -132,30 +128,62 @@ export class LogFile {
     return this.#freedEntries > 0 && ((this.#freed[slot >> 3] as number) & (1 << (slot & 7))) !== 0;
   }
 
-  /** The entry's checked bytes, which are valid until the next use of any file. */
-  read(slot: number): Uint8Array {
-    const bytes = this.readIfIntact(slot);
-    if (bytes !== undefined) return bytes;
-    this.checkTable();
-    throw this.#source.damaged(
-      this.name,
-      `the entry at byte ${this.startOf(slot)} has a wrong checksum`,
-      this.idAt(slot),
-    );
+  /** The slots of the live entries. They end early if the file is removed meanwhile. */
+  *liveSlots(): Generator<number, void> {
+    if (!this.isRemoved) this.checkTable();
+    for (let slot = 0; slot < this.facts.entries && !this.isRemoved; slot++) if (!this.isFreed(slot)) yield slot;
   }
 
-  /** As `read`, but it returns undefined if the entry has a wrong checksum. */
-  readIfIntact(slot: number): Uint8Array | undefined {
-    const id = this.idAt(slot);
+  /** The entry's bytes, which are valid until the next use of any file. Copy them, and then check the copy. */
+  entryUnchecked(slot: number): Uint8Array {
     const start = this.startOf(slot);
     const end = this.startOf(slot + 1);
-    const checksum = this.#field(slot, slotFields.checksum);
-    if (start >= end || end > this.#tableAt) throw this.#source.damaged(this.name, `entry ${id} has wrong bounds`);
-    const bytes = this.readUnchecked(start, end - start);
-    return checksumOfEntry(id, bytes) === checksum ? bytes : undefined;
+    if (start >= end || end > this.tableAt) throw this.damaged(`entry ${this.idAt(slot)} has wrong bounds`);
+    return this.readUnchecked(start, end - start);
   }
 
-  /** Any bytes of the file, valid as long as those of `read`. */
+  /** Whether the bytes from `start` to `end` are those that were written as this entry. */
+  isIntact(slot: number, bytes: Uint8Array, start = 0, end = bytes.length): boolean {
+    return crc32c(bytes, this.checksumSeedAt(slot), start, end) === this.checksumAt(slot);
+  }
+
+  checksumAt(slot: number): number {
+    return this.#field(slot, slotFields.checksum);
+  }
+
+  checksumSeedAt(slot: number): number {
+    return this.idAt(slot) >>> 0;
+  }
+
+  /** Reports damage, and returns the error to throw. */
+  damaged(problem: string, value?: ValueName): DamageError {
+    return this.#source.damaged({ file: this.name, problem, value });
+  }
+
+  /** `damaged` for an entry that is not intact. It throws if the fault is in the table, and so not in one value. */
+  damagedEntry(slot: number, value?: ValueName): DamageError {
+    this.checkTable();
+    this.isSuspect = true;
+    return this.damaged(`the entry at byte ${this.startOf(slot)} has a wrong checksum`, value);
+  }
+
+  /** The parts of a file like this one, in which an entry has these bytes. The table, and so every checksum, stays. */
+  partsWith(slot: number, bytes: Uint8Array): Uint8Array[] {
+    const whole = new Uint8Array(this.readUnchecked(0, this.facts.size));
+    return [whole.subarray(0, this.startOf(slot)), bytes, whole.subarray(this.startOf(slot + 1))];
+  }
+
+  /** A stored file with the same table, and the same entries freed. */
+  withSequence(sequence: number): LogFile {
+    const file = new LogFile({ ...this.facts, sequence }, this.#source);
+    file.#freed = this.#freed;
+    file.#freedEntries = this.#freedEntries;
+    file.#freedBytes = this.#freedBytes;
+    file.mustPurge = this.mustPurge;
+    return file;
+  }
+
+  /** Any bytes of the file, valid as long as those of `entryUnchecked`. */
   readUnchecked(offset: number, length: number): Uint8Array {
     try {
       return this.#stored.read(offset, length);
@@ -169,16 +197,15 @@ export class LogFile {
     if (this.#freedEntries++ === 0) this.#freed = new Uint8Array(Math.ceil(this.facts.entries / 8));
     this.#freed[slot >> 3] = (this.#freed[slot >> 3] as number) | (1 << (slot & 7));
     const bytes = this.startOf(slot + 1) - this.startOf(slot) + slotBytes;
-    if (bytes <= slotBytes || bytes > this.liveBytes)
-      throw this.#source.damaged(this.name, "an entry has wrong bounds");
+    if (bytes <= slotBytes || bytes > this.liveBytes) throw this.damaged("an entry has wrong bounds");
     this.#freedBytes += bytes;
     return bytes;
   }
 
   checkTable(): void {
     const { size, tableChecksum } = this.facts;
-    if (crc32c(this.readUnchecked(this.#tableAt, size - this.#tableAt)) !== tableChecksum)
-      throw this.#source.damaged(this.name, "its table has a wrong checksum");
+    if (crc32c(this.readUnchecked(this.tableAt, size - this.tableAt)) !== tableChecksum)
+      throw this.damaged("its table has a wrong checksum");
     this.#isTableChecked = true;
   }
 
@@ -197,7 +224,7 @@ export class LogFile {
 
   #field(slot: number, field: number): number {
     try {
-      return this.#stored.readU32(this.#tableAt + slot * slotBytes + field);
+      return this.#stored.readU32(this.tableAt + slot * slotBytes + field);
     } catch (error) {
       throw this.#asDamage(error);
     }
@@ -206,6 +233,6 @@ export class LogFile {
   /** A file that is gone, or that the disk cannot read, is as lost as one with wrong bytes. */
   #asDamage(error: unknown): unknown {
     const isLost = error instanceof AppError && error.code === "file.unreadable" && !error.retryable;
-    return isLost ? this.#source.damaged(this.name, `the member ${error.message}`) : error;
+    return isLost ? this.damaged(`the member ${error.message}`) : error;
   }
 }

@@ -2,7 +2,7 @@
 // pieces. Its row holds the ID and the length of each piece, as varints. A segment's row is in the table `events`, under its
 // first revision. That of saved events is in the table `meta`, under a key that undo-log.ts chooses.
 // Methods that change anything run inside a write.
-import { allocateBytes, assert, emptyBytes, must, prefixEnd } from "@keelson/base";
+import { allocateBytes, assert, emptyBytes, must } from "@keelson/base";
 import type { OrderedTable } from "@keelson/ports";
 import { ByteReader } from "@keelson/wire";
 import { GrowingBytes } from "../growing-bytes.ts";
@@ -10,7 +10,6 @@ import { logPieceBytesMax } from "../limits.ts";
 import { encodeU64 } from "../row-keys.ts";
 import { recordHeadBytes } from "../segment.ts";
 import type { Tables } from "../tables.ts";
-import { undoRowPrefix } from "../undo-log.ts";
 import type { EntryLog } from "./entry-log.ts";
 
 interface Piece {
@@ -80,18 +79,11 @@ export class LoggedRecords {
     this.#log.settle();
   }
 
-  /** Whether this entry is a piece of any record. It reads all their rows. */
-  hasPiece(id: number): boolean {
-    const saved = this.#saved.range(undoRowPrefix, prefixEnd(undoRowPrefix));
-    const stored = [...this.#segments.range(emptyBytes, undefined), ...saved].map(({ value }) => decodePieces(value));
-    return [...stored, ...this.#finished.values()].flat().some((piece) => piece.id === id);
-  }
-
   #read(pieces: readonly Piece[]): Uint8Array {
     const bytes = allocateBytes(lengthOf(pieces));
     let at = 0;
     for (const { id, length } of pieces) {
-      bytes.set(this.#log.read(id) ?? this.#log.missing(id), at);
+      if (!this.#log.copyTo(id, bytes, at)) this.#log.missing(id);
       at += length;
     }
     return bytes;

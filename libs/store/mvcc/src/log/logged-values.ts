@@ -90,9 +90,16 @@ export class LoggedValues {
     return reference;
   }
 
+  /** Whether the value of a stored key-value is in the log, and neither swept nor erased. Empty values are not. */
+  has(stored: Uint8Array): boolean {
+    const { isReference, id } = valueSpan(stored);
+    return isReference && this.#log.has(id);
+  }
+
   #resolve(reference: Uint8Array, span: ValueSpan, out: Uint8Array, at: number): void {
     writeAroundValue(reference, span, out, at);
-    out.set(this.#log.read(span.id) ?? this.#erased(span.id, span.length), at + span.start);
+    const isStored = this.#log.copyTo(span.id, out, at + span.start, reference);
+    if (!isStored) out.set(this.#erased(span.id, span.length), at + span.start);
   }
 
   #isErased(id: number): boolean {

@@ -1,11 +1,11 @@
-// The background work on the log's files: rewriting them without their freed entries, and checking them for damage.
+// The background work on the log's files: rewriting them without their freed entries.
 // Transactions and sweeps may run between two steps.
 //
 // Invariants:
 //   1. A rewrite changes nothing before its last step, so it may be dropped at any pause.
 //   2. Entries are only ever freed, never revived. So a copy has at least the entries that are live at its end, and the
 //      last step frees the others. Afterwards as many entries are live as before that step.
-//   3. An entry is copied only after its checksum was checked, so damage never gets a new, valid checksum.
+//   3. An entry is copied together with its checksum, so damage never gets a new, valid checksum.
 import { assert } from "@keelson/base";
 import { copiedEntriesPerRow } from "../limits.ts";
 import { StepMeter, type Steps, type StepSize } from "../steps.ts";
@@ -57,31 +57,21 @@ export class Reclaimer {
     for (const file of this.#log.files) this.#log.markForPurge(file);
   }
 
-  /**
-   * Checks that all files exist, and the entries of one. It also marks that one for a purge, so that no compacted value
-   * stays on the disk for good. Throws AppError `storage.damaged`.
-   */
-  *scrub(): Steps {
-    const meter = new StepMeter(this.#stepSize);
-    for (let at = 0; at < this.#log.files.length; at++) {
-      this.#log.files[at]?.checkPresence();
-      if (meter.add(1, 0)) yield;
-    }
-    const file = this.#log.files.find(({ isSuspect }) => isSuspect) ?? this.#nextInRound();
-    if (file === undefined) return;
-    for (const slot of this.#liveSlots(file)) if (this.#isStepFull(meter, file.read(slot))) yield;
-    file.isSuspect = false;
-    if (!file.isRemoved) this.#log.markForPurge(file);
+  /** Marks the next file for a purge, so that no compacted value stays on the disk for good. */
+  purgeNext(): void {
+    const log = this.#log;
+    // A round ends at the file that was the last when it began, because a busy store adds files faster than this takes them.
+    if (log.purgeRoundId >= this.#roundEndId) log.purgeRoundId = 0;
+    if (log.purgeRoundId === 0) this.#roundEndId = log.files.at(-1)?.facts.lastId ?? 0;
+    const file = log.fileAfter(log.purgeRoundId);
+    log.purgeRoundId = file?.facts.lastId ?? 0;
+    if (file !== undefined) log.markForPurge(file);
   }
 
-  /** A round ends at the file that was the last when it began, because a busy store adds files faster than they are checked. */
-  #nextInRound(): LogFile | undefined {
-    const log = this.#log;
-    if (log.scrubbedId >= this.#roundEndId) log.scrubbedId = 0;
-    if (log.scrubbedId === 0) this.#roundEndId = log.files.at(-1)?.facts.lastId ?? 0;
-    const file = log.files.find(({ facts }) => facts.lastId > log.scrubbedId);
-    log.scrubbedId = file?.facts.lastId ?? 0;
-    return file;
+  /** `EntryLog.restore`, which replaces a file that the current rewrite may have as a source. Call it inside a write. */
+  restore(id: number, bytes: Uint8Array): boolean {
+    this.#rewriting = undefined;
+    return this.#log.restore(id, bytes);
   }
 
   *#rewrite(sources: readonly LogFile[]): Steps {
@@ -89,18 +79,18 @@ export class Reclaimer {
     const copied = sources.map((source) => ({ source, slots: [] as number[], ids: [] as number[] }));
     const meter = new StepMeter(this.#stepSize);
     for (const { source, slots, ids } of copied) {
-      for (const slot of this.#liveSlots(source)) {
+      for (const slot of source.liveSlots()) {
         const id = source.idAt(slot);
-        const bytes = source.readIfIntact(slot);
-        if (bytes === undefined) {
-          // The next scrub reports it. A member that ended here would do so at each start, too soon for any repair.
+        const bytes = source.entryUnchecked(slot);
+        if (!source.isIntact(slot, bytes)) {
+          // The scrubber reports it. A throw inside this write would end the member, although the value can be fetched again.
           source.isSuspect = true;
           return;
         }
-        copy.add(id, bytes);
+        copy.add(id, bytes, source.checksumAt(slot));
         slots.push(slot);
         ids.push(id);
-        if (this.#isStepFull(meter, bytes)) yield;
+        if (meter.add(1 / copiedEntriesPerRow, bytes.length)) yield;
       }
     }
     // A source is removed as soon as its last entry is freed.
@@ -115,15 +105,5 @@ export class Reclaimer {
 
   get #liveEntries(): number {
     return this.#log.files.reduce((sum, { liveEntries }) => sum + liveEntries, 0);
-  }
-
-  /** The slots of the file's live entries. They end early if the file is removed meanwhile. */
-  *#liveSlots(file: LogFile): Generator<number, void> {
-    if (!file.isRemoved) file.checkTable();
-    for (let slot = 0; slot < file.facts.entries && !file.isRemoved; slot++) if (!file.isFreed(slot)) yield slot;
-  }
-
-  #isStepFull(meter: StepMeter, entry: Uint8Array): boolean {
-    return meter.add(1 / copiedEntriesPerRow, entry.length);
   }
 }

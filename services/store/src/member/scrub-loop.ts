@@ -1,0 +1,45 @@
+// Reads a member's index and value log over and over, so that damage is found while other members still have sound copies.
+// Requests go first: it pauses after each step, and takes only a few steps in each round.
+import { AppError } from "@keelson/base";
+import type { Steps } from "@keelson/mvcc";
+import { DamageError, type Scope } from "@keelson/ports";
+import { scrubRoundMs, scrubStepsPerRound, scrubSuspectsMs, sweepPauseMs } from "./limits.ts";
+import type { StoreNode } from "./store-node.ts";
+
+/** Runs until the member stops, or until it finds more damage than single values. */
+export function runScrubLoop({ state, options }: StoreNode): void {
+  const { scrub } = state;
+  const { metrics, logger } = options.telemetry;
+  const passes = metrics.counter("keelson_store_scrubs_total", "Complete checks of the index, or of the value log.");
+  const parts = (["index", "log"] as const).map((part) => ({ part, steps: scrub[part]() }));
+  const round = async (scope: Scope): Promise<void> => {
+    await advance(scope, scrub.presence());
+    for (const pass of parts) {
+      if (!(await advance(scope, pass.steps, scrubStepsPerRound))) continue;
+      passes.add(1, { part: pass.part });
+      pass.steps = scrub[pass.part]();
+    }
+  };
+  options.scope.run("scrub", async (scope) => {
+    for (let tick = 0; !scope.stopped && !state.isBroken; tick++) {
+      try {
+        await advance(scope, scrub.suspects());
+        if (tick % (scrubRoundMs / scrubSuspectsMs) === 1) await round(scope);
+      } catch (error) {
+        if (error instanceof DamageError) return; // the state has reported it
+        if (!(error instanceof AppError && error.retryable)) throw error;
+        logger.log("warn", "the scrub could not read a file", { cause: error });
+      }
+      await scope.sleep(scrubSuspectsMs);
+    }
+  });
+}
+
+/** Returns whether the last step was among those that it took. */
+async function advance(scope: Scope, steps: Steps, stepsMax = Number.POSITIVE_INFINITY): Promise<boolean> {
+  for (let step = 0; step < stepsMax && !scope.stopped; step++) {
+    if (steps.next().done === true) return true;
+    await scope.sleep(sweepPauseMs);
+  }
+  return false;
+}
