@@ -27,6 +27,17 @@ export const watchSeconds = 240;
 
 export const requestTimeoutMs = 30_000;
 export const retryMs = 1_000;
+/** The longest pause before a view or a table that has failed starts again. */
+export const restartPauseMsMax = 4_000;
+/** The cluster and its recorder are checked this often. /readyz itself waits two seconds for a quorum. */
+export const probeIntervalMs = 1_000;
+export const probeTimeoutMs = 5_000;
+/** A view whose next result takes longer says that it is out of date. */
+export const overdueMs = 10_000;
+/** A request waits this long for a tab's new token. A tab is asked again after the pause, and closed after the maximum. */
+export const renewalWaitMs = 8_000;
+export const renewalPauseMs = 2_000;
+export const rejectedMsMax = 120_000;
 
 /** Root causes that a page shows, and the objects that it names as broken by one. */
 export const problemsShownMax = 40;

@@ -1,8 +1,7 @@
 // What a browser can ask of the server. An operation sends results until it ends or the browser cancels it.
 import { setTimeout as sleep } from "node:timers/promises";
-import { hasStatus } from "@keelson/control";
-import { isTransient } from "./cluster/api.ts";
 import type { User } from "./cluster/user.ts";
+import { overdueMs } from "./limits.ts";
 
 export type Context<Result, Input = never> = {
   readonly user: User;
@@ -25,23 +24,32 @@ export type At = { readonly at: number | undefined };
 /** An empty namespace means all of them. */
 export type Scope = At & { readonly namespace: string };
 
-/** Sends the result whenever it differs from the last one. A result for the past is computed once. */
+/** Polling takes at most one part in this many of the time, however slow `compute` is. */
+const pollCostFactor = 3;
+
+/**
+ * Sends the result whenever it differs from the last one. A result for the past is computed once. It throws what
+ * `compute` throws, and `view` starts the operation again.
+ */
 export async function poll<Result>(
   { signal, emit, warn }: Context<Result>,
   { at, intervalMs }: At & { readonly intervalMs: number },
   compute: () => Promise<Result>,
 ): Promise<void> {
-  for (let sent: string | undefined; ; await sleep(intervalMs, undefined, { signal })) {
-    try {
-      const result = await compute();
-      const json = JSON.stringify(result);
-      if (json !== sent) await emit(result);
-      if (at !== undefined) return;
-      sent = json;
-    } catch (error) {
-      if (!isTransient(error) && (at !== undefined || !hasStatus(error, 403, 404))) throw error;
-      warn(error);
-      sent = undefined;
-    }
+  let sent: string | undefined;
+  const reportOverdue = (): void => {
+    if (sent !== undefined) warn(new Error(`there has been no answer for ${overdueMs / 1_000} s`));
+    sent = undefined;
+  };
+  for (;;) {
+    const startMs = performance.now();
+    const overdue = setTimeout(reportOverdue, overdueMs).unref();
+    const result = await compute().finally(() => clearTimeout(overdue));
+    const json = JSON.stringify(result);
+    if (json !== sent) await emit(result);
+    if (at !== undefined) return;
+    sent = json;
+    const costMs = Math.min(overdueMs, (pollCostFactor - 1) * (performance.now() - startMs));
+    await sleep(Math.max(intervalMs, costMs), undefined, { signal });
   }
 }

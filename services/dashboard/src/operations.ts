@@ -1,12 +1,14 @@
 // All operations, by the name under which a browser starts them. The web application takes its types from here.
 import { consequences, perform, preview } from "./actions/actions.ts";
 import { editableYaml } from "./actions/edit.ts";
+import { view } from "./view.ts";
 import { change, changes } from "./views/changes.ts";
 import { clock, revisionAt } from "./views/clock.ts";
 import { controlPlane } from "./views/control-plane.ts";
 import { list } from "./views/list.ts";
 import { logs } from "./views/logs.ts";
 import { blame, causes, events, object } from "./views/object.ts";
+import { outages } from "./views/outages.ts";
 import { problems } from "./views/problems.ts";
 import { relatives } from "./views/relatives.ts";
 import { session } from "./views/session.ts";
@@ -15,27 +17,29 @@ import { timeline } from "./views/timeline.ts";
 import { usage } from "./views/usage.ts";
 
 export const operations = {
-  session,
-  clock,
+  session: view("nothing", session),
+  outages: view("nothing", outages),
+  controlPlane: view("nothing", controlPlane),
+  problems: view("cluster", problems),
+  list: view("cluster", list),
+  object: view("cluster", object),
+  blame: view("cluster", blame),
+  events: view("cluster", events),
+  relatives: view("cluster", relatives),
+  logs: view("cluster", logs),
+  usage: view("cluster", usage),
+  editableYaml: view("cluster", editableYaml),
+  preview: view("cluster", preview),
+  clock: view("history", clock),
+  changes: view("history", changes),
+  change: view("history", change),
+  causes: view("history", causes),
+  timeline: view("history", timeline),
+  // These are not started again after a failure.
   revisionAt,
-  problems,
-  changes,
-  change,
-  timeline,
-  list,
-  object,
-  blame,
-  causes,
-  events,
-  relatives,
-  logs,
-  usage,
-  terminal,
-  controlPlane,
-  editableYaml,
-  preview,
   consequences,
   perform,
+  terminal,
 };
 
 export type Operations = typeof operations;

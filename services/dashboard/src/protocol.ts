@@ -3,17 +3,30 @@
 export type BrowserMessage =
   /** The first message. */
   | { readonly type: "hello"; readonly token: string }
+  /** The answer to `expired`. */
+  | { readonly type: "renew"; readonly token: string }
   | { readonly type: "start"; readonly id: number; readonly operation: string; readonly parameters: object }
   | { readonly type: "input"; readonly id: number; readonly input: unknown }
   | { readonly type: "cancel"; readonly id: number };
 
+/** `disconnected` is set by the browser itself. `not-saved`: a file or a recording does not hold what was asked for. */
+export type FailureReason = "disconnected" | "cluster-down" | "recorder-down" | "no-history" | "not-saved";
+
 /** `status` is the API server's, or 0 if it gave none. */
-export type Failure = { readonly status: number; readonly message: string };
+export type Failure = { readonly status: number; readonly message: string; readonly reason?: FailureReason };
+
+/** True for an answer that is as current as a result: the data is forbidden, or does not exist. */
+export function isRefusal({ status, reason }: Failure): boolean {
+  const isRejected = status >= 400 && status < 500 && status !== 401 && status !== 429;
+  return isRejected || reason === "no-history" || reason === "not-saved";
+}
 
 export type ServerMessage =
   | { readonly type: "welcome" }
   /** Sent every few seconds, so that a browser notices a dead connection. */
   | { readonly type: "heartbeat" }
+  /** The API server no longer accepts the token. Operations wait a while for a new one. */
+  | { readonly type: "expired" }
   | { readonly type: "result"; readonly id: number; readonly result: unknown }
   | { readonly type: "failure"; readonly id: number; readonly failure: Failure }
   | { readonly type: "end"; readonly id: number };

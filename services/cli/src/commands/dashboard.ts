@@ -114,7 +114,8 @@ function liveSource(values: Values, { context: { env }, output }: Streams) {
 async function fileSource(values: Values, streams: Streams) {
   const connection = await connect(values, "dashboard", streams);
   const { atMs, oldest } = await connection.get<{ atMs?: number; oldest: { atMs: number } }>("revisions/now");
-  return { loadKubeconfig: () => connection.api.config, endMs: atMs || oldest.atMs || Date.now() };
+  const saved = { source: "file", endMs: atMs || oldest.atMs || Date.now() } as const;
+  return { loadKubeconfig: () => connection.api.config, saved };
 }
 
 /** The recording stays open as long as this process. Without its cluster, it also stands for the present. */
@@ -134,7 +135,7 @@ async function recordingSource(values: Values, location: string, { context, outp
     context.err(
       `warning: ${printable(error.message)}\nThe dashboard shows only the recording, and cannot change anything.\n`,
     );
-    return { loadKubeconfig: load };
+    return { loadKubeconfig: load, saved: { source: "recording" } as const };
   }
 }
 

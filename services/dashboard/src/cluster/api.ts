@@ -23,19 +23,21 @@ export function orElse<T, Fallback>(request: Promise<T>, fallback: Fallback): Pr
 }
 
 /** Credentials that expire are read again after a rejection, but at most this often. */
-const reloadIntervalMs = 10_000;
+const reloadIntervalMs = 3_000;
 
 export class Api extends ApiTransport {
   readonly history: HistoryClient = new HistoryClient(this);
   /** Set if the cluster's history is in a recording. */
   readonly router: RecordingRouter | undefined;
+  readonly recording: Api | undefined;
   readonly #load: () => ClientConfig;
   #loadedMs = Date.now();
 
-  constructor(load: () => ClientConfig, http: HttpClient = createNodeHttpClient(), recording?: ApiTransport) {
+  constructor(load: () => ClientConfig, http: HttpClient = createNodeHttpClient(), recording?: Api) {
     const headers = { "user-agent": `keelson/${productVersion} (dashboard)` };
     super(load(), { http, clock: createNodeClock(), headers, timeoutMs: requestTimeoutMs });
     this.#load = load;
+    this.recording = recording;
     this.router = recording && new RecordingRouter(recording, (request) => this.#send(request));
   }
 

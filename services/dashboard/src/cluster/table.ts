@@ -2,8 +2,9 @@
 // of a past revision is only listed. Rows keep no spec and no annotations.
 import { setTimeout as sleep } from "node:timers/promises";
 import { controllerReference, type JsonObject, type JsonValue, listAt, objectAt, textAt } from "@keelson/api";
+import { backoffMs } from "@keelson/base";
 import { ApiError, hasStatus, withQuery } from "@keelson/control";
-import { firstPageRows, pageRows, retryMs, watchSeconds } from "../limits.ts";
+import { firstPageRows, pageRows, restartPauseMsMax, retryMs, watchSeconds } from "../limits.ts";
 import type { Api } from "./api.ts";
 import { type Health, healthOfRow } from "./health.ts";
 import { atRevision, type KindInfo, pathOf } from "./kinds.ts";
@@ -48,6 +49,8 @@ export class Table {
   version = 0;
   readonly #source: TableSource;
   readonly #stop = new AbortController();
+  /** Ends the present watch. */
+  #watching = new AbortController();
   #changed = Promise.withResolvers<void>();
 
   constructor(source: TableSource) {
@@ -69,8 +72,14 @@ export class Table {
     return row.cells[this.columns.findIndex(({ name }) => name === column)] ?? "";
   }
 
+  /** Continues with a new watch. */
+  resume(): void {
+    this.#watching.abort();
+  }
+
   close(): void {
     this.#stop.abort();
+    this.#watching.abort();
     this.#notify();
   }
 
@@ -79,7 +88,7 @@ export class Table {
     for (let failures = 0; !this.#stop.signal.aborted;) {
       try {
         revision ??= await this.#list();
-        if (this.#source.at !== undefined) return;
+        if (this.#source.at !== undefined || this.#stop.signal.aborted) return;
         await this.#watch(revision, (seen) => {
           [revision, failures] = [seen, 0];
         });
@@ -91,7 +100,7 @@ export class Table {
         // A watch that broke once, as when an API server restarts, is resumed without a word.
         if (failures > 0 || this.remaining !== 0) this.error = error;
         this.#notify();
-        await sleep(retryMs * Math.min(failures++ + 0.1, 10), undefined, { ref: false });
+        await sleep(backoffMs(++failures, retryMs / 8, restartPauseMsMax), undefined, { ref: false });
       }
     }
   }
@@ -122,7 +131,8 @@ export class Table {
     // After a failure, a short watch shows soon that the server answers again.
     const timeoutSeconds = this.error === undefined ? watchSeconds : 1;
     const query = { watch: true, allowWatchBookmarks: true, timeoutSeconds, resourceVersion };
-    for await (const lines of api.lines(withQuery(pathOf(kind, namespace), query), this.#stop.signal, { accept })) {
+    const { signal } = (this.#watching = new AbortController());
+    for await (const lines of api.lines(withQuery(pathOf(kind, namespace), query), signal, { accept })) {
       for (const line of lines.filter((one) => one !== "")) {
         const { type, object } = JSON.parse(line) as { type: string; object: JsonObject };
         if (type === "ERROR") throw new ApiError({ code: Number(textAt(object, "code")), body: object });

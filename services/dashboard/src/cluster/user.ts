@@ -5,23 +5,39 @@ import { ApiError } from "@keelson/control";
 import { cachedRowsMax, tableIdleMs } from "../limits.ts";
 import type { Api } from "./api.ts";
 import { atRevision, discoverKinds, type KindInfo, pathOf, type Target } from "./kinds.ts";
+import { checkCluster, checkRecorder, Probe } from "./probe.ts";
 import { Table } from "./table.ts";
 
 type Shared = { readonly table: Table; readers: number; idle?: NodeJS.Timeout };
+
+/** What stands in for the cluster. Nothing can be changed in it. The end of a file is its present. */
+export type Saved = { readonly source: "recording" } | { readonly source: "file"; readonly endMs: number };
 
 const kindsFreshMs = 10_000;
 const permissionFreshMs = 10_000;
 
 export class User {
   readonly api: Api;
+  readonly source: "cluster" | Saved["source"];
+  readonly clusterProbe: Probe;
+  /** Set if the history is in a recording beside the cluster. */
+  readonly recorderProbe: Probe | undefined;
   readonly #tables = new Map<string, Shared>();
   readonly #remembered = new Map<string, Promise<unknown>>();
   readonly #endMs: number | undefined;
+  #lastKinds: readonly KindInfo[] | undefined;
 
-  /** `endMs` is the end of a saved history. It stands for the present, and nothing can be changed. */
-  constructor(api: Api, endMs?: number) {
+  constructor(api: Api, saved?: Saved) {
+    const { recording } = api;
+    const recover = (): void => this.#recover();
     this.api = api;
-    this.#endMs = endMs;
+    this.source = saved?.source ?? "cluster";
+    this.#endMs = saved?.source === "file" ? saved.endMs : undefined;
+    this.clusterProbe = new Probe(
+      () => (saved?.source === "recording" ? checkRecorder(api) : checkCluster(api)),
+      recover,
+    );
+    this.recorderProbe = recording && new Probe(() => checkRecorder(recording), recover);
   }
 
   get isSaved(): boolean {
@@ -38,8 +54,11 @@ export class User {
     return textAt(review, "status", "userInfo", "username");
   }
 
-  kinds(): Promise<readonly KindInfo[]> {
-    return this.remember("kinds", kindsFreshMs, () => discoverKinds(this.api));
+  /** While the cluster does not answer, the last known kinds let a user read its recording. */
+  async kinds(): Promise<readonly KindInfo[]> {
+    if (this.clusterProbe.outage === undefined || this.#lastKinds === undefined)
+      this.#lastKinds = await this.remember("kinds", kindsFreshMs, () => discoverKinds(this.api));
+    return this.#lastKinds;
   }
 
   async kind(id: string): Promise<KindInfo> {
@@ -82,7 +101,8 @@ export class User {
 
   /** Only for hiding what would be rejected. The API server authorizes every request itself. */
   may(verb: string, { resource: id, namespace, name }: Target, subresource = ""): Promise<boolean> {
-    if (this.isSaved && verb !== "get" && verb !== "list") return Promise.resolve(false);
+    const isReadOnly = this.source !== "cluster" || this.clusterProbe.outage !== undefined;
+    if (isReadOnly && verb !== "get" && verb !== "list") return Promise.resolve(false);
     const [resource = "", ...group] = id.split(".");
     const resourceAttributes = { verb, group: group.join("."), resource, subresource, namespace, name };
     return this.remember(JSON.stringify(resourceAttributes), permissionFreshMs, async () => {
@@ -96,7 +116,7 @@ export class User {
     const known = this.#remembered.get(key) as Promise<T> | undefined;
     if (known !== undefined) return known;
     const result = compute();
-    const forget = (): boolean => this.#remembered.delete(key);
+    const forget = (): boolean => this.#remembered.get(key) === result && this.#remembered.delete(key);
     this.#remembered.set(key, result);
     result.then(() => setTimeout(forget, freshMs).unref(), forget);
     return result;
@@ -105,7 +125,13 @@ export class User {
   close(): void {
     for (const key of this.#tables.keys()) this.#drop(key);
     this.api.close();
-    this.api.router?.recording.close();
+    this.api.recording?.close();
+  }
+
+  /** Nothing waits for a request from the time of an outage, whose connection may be dead without a sign. */
+  #recover(): void {
+    this.#remembered.clear();
+    for (const { table } of this.#tables.values()) table.resume();
   }
 
   #drop(key: string): void {

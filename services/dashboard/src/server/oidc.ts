@@ -2,7 +2,7 @@
 // and the tokens, so any replica can serve any step. The API server, not the dashboard, verifies the ID token.
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { type JsonObject, listAt, textAt } from "@keelson/api";
-import { concatBytes, text, utf8 } from "@keelson/base";
+import { AppError, concatBytes, text, utf8 } from "@keelson/base";
 import { providerResponseBytesMax, requestTimeoutMs } from "../limits.ts";
 import type { Tokens } from "../protocol.ts";
 
@@ -119,7 +119,8 @@ type Answer = { readonly status: number; readonly body: JsonObject };
 function successOf({ status, body }: Answer): JsonObject {
   if (status === 200) return body;
   const problem = textAt(body, "error_description") || textAt(body, "error") || `status ${status}`;
-  throw new Error(`the identity provider answered: ${problem}`);
+  const retryable = status === 429 || status >= 500;
+  throw new AppError("api.rejected", `the identity provider answered: ${problem}`, { retryable });
 }
 
 function endpointOf(provider: JsonObject, name: string): URL {

@@ -60,7 +60,11 @@ export async function serveDashboard({
   const server = secure ?? createServer();
   const sockets = new WebSocketServer({ noServer: true, maxPayload: messageBytesMax });
   server.on("request", (request: IncomingMessage, response: ServerResponse) => {
-    respond(site, request, response).catch((error: unknown) => sendJson(response, 400, { message: messageOf(error) }));
+    respond(site, request, response).catch((error: unknown) => {
+      // After 503, a browser keeps its refresh token and tries again.
+      const isTemporary = error instanceof AppError && (error.retryable || error.code.startsWith("net."));
+      sendJson(response, isTemporary ? 503 : 400, { message: messageOf(error) });
+    });
   });
   server.on("upgrade", (request, socket, head) => {
     const origin = ownOrigin(request.headers, publicUrl);

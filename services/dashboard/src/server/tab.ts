@@ -2,34 +2,30 @@
 import { messageOf } from "@keelson/base";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { WebSocket } from "ws";
-import { ApiError, hasStatus } from "@keelson/control";
+import { ApiError } from "@keelson/control";
+import { Unavailable } from "../cluster/unavailable.ts";
 import type { User } from "../cluster/user.ts";
 import { helloTimeoutMs, operationsMax, unsentBytesMax } from "../limits.ts";
 import type { Operation } from "../operation.ts";
 import { operations } from "../operations.ts";
-import { type BrowserMessage, heartbeatMs, type ServerMessage, unauthorizedCode } from "../protocol.ts";
-import type { Users } from "./users.ts";
+import { type BrowserMessage, type Failure, heartbeatMs, type ServerMessage, unauthorizedCode } from "../protocol.ts";
+import { isWellFormedToken } from "./credential.ts";
+import type { SignedIn, Users } from "./users.ts";
 
-type Running = { readonly stop: AbortController; receive?: (input: unknown) => void; early?: unknown };
+/** A view that starts again gets the last input again. */
+type Running = { readonly stop: AbortController; receive?: (input: unknown) => void; lastInput?: unknown };
 
 const policyViolation = 1008;
 
 export function serveTab(socket: WebSocket, users: Users): void {
   const closed = new AbortController();
   const running = new Map<number, Running>();
-  let user: User | undefined;
+  let signedIn: SignedIn | undefined;
   const send = (message: ServerMessage): void => socket.send(JSON.stringify(message));
   const deadline = setTimeout(() => socket.terminate(), helloTimeoutMs);
   const heartbeat = setInterval(() => send({ type: "heartbeat" }), heartbeatMs);
 
-  const fail = (id: number, error: unknown): void => {
-    if (hasStatus(error, 401) && users.hasOwnCredentials) return socket.close(unauthorizedCode);
-    send({
-      type: "failure",
-      id,
-      failure: { status: error instanceof ApiError ? error.status : 0, message: messageOf(error) },
-    });
-  };
+  const fail = (id: number, error: unknown): void => send({ type: "failure", id, failure: failureOf(error) });
 
   const start = async (as: User, { id, operation, parameters }: BrowserMessage & { type: "start" }): Promise<void> => {
     const entry: Running = { stop: new AbortController() };
@@ -45,7 +41,7 @@ export function serveTab(socket: WebSocket, users: Users): void {
       };
       const onInput = (receive: (input: unknown) => void): void => {
         entry.receive = receive;
-        if (entry.early !== undefined) receive(entry.early);
+        if (entry.lastInput !== undefined) receive(entry.lastInput);
       };
       await run({ user: as, signal, emit, onInput, warn: (error) => fail(id, error) }, parameters);
     } catch (error) {
@@ -57,28 +53,31 @@ export function serveTab(socket: WebSocket, users: Users): void {
     }
   };
 
+  const greet = (token: unknown): void => {
+    const onRejected = (): void => socket.close(unauthorizedCode);
+    signedIn = users.signIn(token, { signal: closed.signal, onExpired: () => send({ type: "expired" }), onRejected });
+    if (signedIn === undefined) return onRejected();
+    // Anybody can present a token. The connection is kept only if the API server accepts it.
+    const checked = signedIn.credential?.renew() ?? Promise.resolve(true);
+    checked.then(
+      (isAccepted) => isAccepted && clearTimeout(deadline),
+      (error: unknown) => fail(0, error),
+    );
+    send({ type: "welcome" });
+  };
+
   const handle = (message: BrowserMessage): void => {
-    if (user === undefined) {
-      user =
-        message.type === "hello" && typeof message.token === "string"
-          ? users.signIn(message.token, closed.signal)
-          : undefined;
-      if (user === undefined) return socket.close(unauthorizedCode);
-      // Anybody can present a token. The connection is kept only if the API server accepts it.
-      if (users.hasOwnCredentials)
-        user.name().then(
-          () => clearTimeout(deadline),
-          (error: unknown) => fail(0, error),
-        );
-      else clearTimeout(deadline);
-      return send({ type: "welcome" });
-    }
-    const entry = message.type === "hello" ? undefined : running.get(message.id);
-    if (message.type === "start" && entry === undefined) void start(user, message);
+    if (signedIn === undefined) return greet(message.type === "hello" ? message.token : undefined);
+    if (message.type === "renew" && isWellFormedToken(message.token))
+      return signedIn.credential?.replace(message.token);
+    const entry = "id" in message ? running.get(message.id) : undefined;
+    if (message.type === "start" && entry === undefined) void start(signedIn.user, message);
     else if (message.type === "cancel") entry?.stop.abort();
     else if (message.type !== "input") socket.close(policyViolation);
-    else if (entry?.receive !== undefined) entry.receive(message.input);
-    else if (entry !== undefined) entry.early = message.input;
+    else if (entry !== undefined) {
+      entry.lastInput = message.input;
+      entry.receive?.(message.input);
+    }
   };
 
   socket.on("message", (data: Buffer) => {
@@ -95,4 +94,9 @@ export function serveTab(socket: WebSocket, users: Users): void {
     for (const { stop } of running.values()) stop.abort();
     closed.abort();
   });
+}
+
+function failureOf(error: unknown): Failure {
+  const failure = { status: error instanceof ApiError ? error.status : 0, message: messageOf(error) };
+  return error instanceof Unavailable ? { ...failure, reason: error.reason } : failure;
 }

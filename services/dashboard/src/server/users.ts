@@ -2,8 +2,10 @@
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import type { ClientConfig } from "@keelson/control";
 import { Api } from "../cluster/api.ts";
-import { User } from "../cluster/user.ts";
+import { RecordingApi } from "../cluster/recording-api.ts";
+import { type Saved, User } from "../cluster/user.ts";
 import { tableIdleMs } from "../limits.ts";
+import { Credential, type CredentialOptions, isWellFormedToken } from "./credential.ts";
 
 type Address = { readonly server: string; readonly ca: string | undefined };
 
@@ -14,14 +16,20 @@ export type Access =
       readonly mode: "personal";
       readonly key: string;
       readonly loadKubeconfig: () => ClientConfig;
-      /** Set if the server shows a saved history, which ends at this time. */
-      readonly endMs?: number;
+      /** Set if the server is not the cluster's own. */
+      readonly saved?: Saved;
       readonly loadRecording?: (() => ClientConfig) | undefined;
     }
   /** Each user brings a bearer token, which the API server authenticates. */
   | (Address & { readonly mode: "shared"; readonly recording?: Address | undefined });
 
-type Entry = { readonly user: User; tabs: number; idle?: NodeJS.Timeout };
+/** `credential` is set if the tab has brought its own token. */
+export type SignedIn = { readonly user: User; readonly credential?: Credential };
+
+/** `signal` aborts when the tab is gone. */
+export type Tab = Pick<CredentialOptions, "onExpired" | "onRejected"> & { readonly signal: AbortSignal };
+
+type Owner = { readonly user: User; tabs: number; idle?: NodeJS.Timeout };
 
 export function newKey(): string {
   return randomBytes(24).toString("base64url");
@@ -29,7 +37,8 @@ export function newKey(): string {
 
 export class Users {
   readonly #access: Access;
-  readonly #byToken = new Map<string, Entry>();
+  /** The one user of a personal dashboard, who outlasts their tabs for a while. */
+  #owner: Owner | undefined;
   #oneTimeKey: string | undefined;
 
   constructor(access: Access) {
@@ -54,49 +63,58 @@ export class Users {
     return this.#access.key;
   }
 
-  /** Undefined for a wrong key or a malformed token. The user is kept until a while after `signal` aborts. */
-  signIn(token: string, signal: AbortSignal): User | undefined {
+  /** Undefined for a wrong key or a malformed token. */
+  signIn(token: unknown, tab: Tab): SignedIn | undefined {
     const access = this.#access;
-    if (!(access.mode === "personal" ? isSame(token, access.key) : /^[!-~]{1,16384}$/.test(token))) return undefined;
-    const endMs = access.mode === "personal" ? access.endMs : undefined;
-    const entry = this.#byToken.get(token) ?? { user: new User(apiOf(access, token), endMs), tabs: 0 };
-    this.#byToken.set(token, entry);
-    entry.tabs++;
-    clearTimeout(entry.idle);
-    signal.addEventListener("abort", () => {
-      if (--entry.tabs > 0) return;
-      // Anybody can present a token, so only the one personal user outlasts their tabs.
-      entry.idle = setTimeout(() => this.#drop(token), access.mode === "personal" ? tableIdleMs : 0).unref();
+    if (!isWellFormedToken(token)) return undefined;
+    if (access.mode === "shared") return withOwnToken(access, token, tab);
+    if (!isSame(token, access.key)) return undefined;
+    const { loadKubeconfig, loadRecording, saved } = access;
+    const owner = (this.#owner ??= { user: new User(apiOf(loadKubeconfig, loadRecording), saved), tabs: 0 });
+    owner.tabs++;
+    clearTimeout(owner.idle);
+    tab.signal.addEventListener("abort", () => {
+      if (--owner.tabs === 0) owner.idle = setTimeout(() => this.close(), tableIdleMs).unref();
     });
-    return entry.user;
+    return { user: owner.user };
   }
 
   close(): void {
-    for (const token of this.#byToken.keys()) this.#drop(token);
-  }
-
-  #drop(token: string): void {
-    this.#byToken.get(token)?.user.close();
-    this.#byToken.delete(token);
+    this.#owner?.user.close();
+    this.#owner = undefined;
   }
 }
 
-function apiOf(access: Access, token: string): Api {
-  const withToken =
+/** Tabs share nothing, so a token that one of them renews is of no use to another. */
+function withOwnToken(access: Access & { mode: "shared" }, token: string, { signal, ...tab }: Tab): SignedIn {
+  const none = { certificate: undefined, key: undefined, namespace: undefined };
+  const checker = new Api(() => ({ ...none, servers: [access.server], ca: access.ca, token: undefined }));
+  const isAccepted = async (one: string): Promise<boolean> => {
+    const path = "/apis/authentication.k8s.io/v1/selfsubjectreviews";
+    return (await checker.send("POST", path, {}, { authorization: `Bearer ${one}` })).code !== 401;
+  };
+  const credential = new Credential({ ...tab, token, isAccepted });
+  const loaderOf =
     ({ server, ca }: Address) =>
     (): ClientConfig => ({
+      ...none,
       servers: [server],
       ca,
-      token,
-      certificate: undefined,
-      key: undefined,
-      namespace: undefined,
+      get token() {
+        return credential.token;
+      },
+      renew: () => credential.renew(),
     });
-  const [load, loadRecording] =
-    access.mode === "personal"
-      ? [access.loadKubeconfig, access.loadRecording]
-      : [withToken(access), access.recording && withToken(access.recording)];
-  return new Api(load, undefined, loadRecording && new Api(loadRecording));
+  const user = new User(apiOf(loaderOf(access), access.recording && loaderOf(access.recording)));
+  signal.addEventListener("abort", () => {
+    user.close();
+    checker.close();
+  });
+  return { user, credential };
+}
+
+function apiOf(load: () => ClientConfig, loadRecording: (() => ClientConfig) | undefined): Api {
+  return new Api(load, undefined, loadRecording && new RecordingApi(loadRecording));
 }
 
 function isSame(a: string, b: string): boolean {

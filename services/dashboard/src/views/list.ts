@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Health } from "../cluster/health.ts";
+import { requireSaved } from "../cluster/history.ts";
 import type { Column, Row } from "../cluster/table.ts";
 import { windowRowsMax } from "../limits.ts";
 import type { Operation, Scope } from "../operation.ts";
@@ -36,7 +37,9 @@ export const list: Operation<Parameters, ListPage, Window> = async (context, par
     window = { offset: Math.max(0, next.offset), count: Math.min(next.count, windowRowsMax) };
     scrolled.resolve();
   });
-  const table = user.table(await user.kind(parameters.resource), parameters.namespace, parameters.at, signal);
+  const kind = await user.kind(parameters.resource);
+  requireSaved(user, kind, parameters.namespace);
+  const table = user.table(kind, parameters.namespace, parameters.at, signal);
   void once(signal, "abort").then(() => scrolled.resolve());
   let selected = { version: -1, dueMs: 0, ...selectRows([], [], parameters) };
   for (let sent = ""; !signal.aborted;) {

@@ -2,8 +2,8 @@
 // the costlier examination is worth repeating.
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasStatus } from "@keelson/control";
-import { isTransient } from "../cluster/api.ts";
 import type { Health } from "../cluster/health.ts";
+import { isSaved, requireSaved } from "../cluster/history.ts";
 import { historyScope, type Target } from "../cluster/kinds.ts";
 import type { Table } from "../cluster/table.ts";
 import type { User } from "../cluster/user.ts";
@@ -16,7 +16,7 @@ export type Tally = { readonly resource: string; readonly counts: Partial<Record
 export type Overview = {
   /** Undefined until the first examination has ended. */
   readonly diagnosis: Diagnosis | undefined;
-  /** Empty for one object. */
+  /** Of the kinds that have been listed whole. Empty for one object. */
   readonly tallies: readonly Tally[];
 };
 
@@ -44,7 +44,9 @@ export const problems: Operation<Scope & { readonly target?: Target | undefined 
   { at, namespace, target },
 ) => {
   const { user, signal } = context;
-  const kinds = target === undefined ? await user.kinds() : [];
+  requireSaved(user, undefined, namespace);
+  const all = target === undefined ? await user.kinds() : [];
+  const kinds = all.filter((kind) => isSaved(user, kind, { namespace, name: "" }));
   const tables: Tables = new Map(
     watched
       .flatMap((id) => kinds.filter((kind) => kind.id === id))
@@ -52,12 +54,17 @@ export const problems: Operation<Scope & { readonly target?: Target | undefined 
   );
   const diagnose = (): Promise<Diagnosis> =>
     target === undefined ? diagnoseScope(user, tables, { at, namespace }) : diagnosisOf(user, historyScope(target), at);
+  const requireTables = (): void => {
+    const failed = tables.values().find(({ error }) => error !== undefined && !hasStatus(error, 403));
+    if (failed !== undefined) throw failed.error;
+  };
+  requireTables();
   const latest: Latest = {};
   const following = follow(latest, { diagnose, tables, signal, isOnce: at !== undefined });
   const compute = async (): Promise<Overview> => {
-    const failed = tables.values().find(({ error }) => error !== undefined && !hasStatus(error, 403));
-    if (failed !== undefined || latest.failure !== undefined) throw failed?.error ?? latest.failure;
-    const counted = [...tables].filter(([id, { error }]) => id !== "services" && error === undefined);
+    requireTables();
+    if ("failure" in latest) throw latest.failure;
+    const counted = [...tables].filter(([id, { remaining }]) => id !== "services" && remaining === 0);
     return { diagnosis: latest.diagnosis, tallies: counted.map(tallyOf) };
   };
   const isReady = (): boolean => latest.diagnosis !== undefined || latest.failure !== undefined;
@@ -81,21 +88,24 @@ type Following = {
 /** Keeps `latest` current. The pauses grow with the time that an examination takes, which bounds its share of the load. */
 async function follow(latest: Latest, { diagnose, tables, signal, isOnce }: Following): Promise<void> {
   const version = (): number => tables.values().reduce((sum, table) => sum + table.version, 0);
+  let previousMs = 0;
   while (!signal.aborted) {
     const startMs = performance.now();
     const examined = version();
     try {
       latest.diagnosis = await diagnose();
-      latest.failure = undefined;
     } catch (error) {
       latest.failure = error;
+      return;
     }
     if (isOnce) return;
     const endMs = performance.now();
+    // One examination that an outage has held up says nothing about the cluster's size.
+    const tookMs = Math.min(previousMs, endMs - startMs);
+    previousMs = endMs - startMs;
     const isDue = (): boolean => {
-      const hasChanged = version() !== examined || isTransient(latest.failure);
-      const { pauseMsMin, pauseFactor } = hasChanged ? reexamination.changed : reexamination.quiet;
-      return performance.now() - endMs >= Math.max(pauseMsMin, pauseFactor * (endMs - startMs));
+      const { pauseMsMin, pauseFactor } = version() !== examined ? reexamination.changed : reexamination.quiet;
+      return performance.now() - endMs >= Math.max(pauseMsMin, pauseFactor * tookMs);
     };
     while (!signal.aborted && !isDue()) await sleep(pollMs, undefined, { ref: false });
   }

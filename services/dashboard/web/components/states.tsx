@@ -1,17 +1,27 @@
 // What a view shows when it has no content: loading, empty, failed; and notices above content.
-import { Component, type ReactNode } from "react";
-import type { Failure } from "../../src/protocol.ts";
+import { Component, createContext, type ReactNode, use } from "react";
+import type { Failure, FailureReason } from "../../src/protocol.ts";
 import type { Loading } from "../connection/use-operation.ts";
 import { capitalized } from "../format.ts";
 import { Icon, type IconName } from "./icon.tsx";
 
 type Children = { readonly children?: ReactNode };
 
-export function Empty({
-  icon,
-  title,
-  children,
-}: Children & { readonly icon: IconName; readonly title: string }): ReactNode {
+type StatementProps = Children & { readonly icon: IconName; readonly title: string };
+
+const OutdatedContext = createContext(false);
+
+/** True below a `Loaded` whose result is no longer current. Nothing there may be shown as an all-clear. */
+export function useIsOutdated(): boolean {
+  return use(OutdatedContext);
+}
+
+/** Says that there is nothing, or nothing wrong. Of a result that is no longer current, it says "Not known" instead. */
+export function Empty(props: StatementProps): ReactNode {
+  return useIsOutdated() ? <Statement icon="offline" title="Not known" /> : <Statement {...props} />;
+}
+
+function Statement({ icon, title, children }: StatementProps): ReactNode {
   return (
     <div className="empty" role="status">
       <Icon name={icon} />
@@ -41,18 +51,23 @@ export function Notice({
   );
 }
 
-const failureTitles: Readonly<Record<number, readonly [IconName, string]>> = {
+const failureTitles: Readonly<Partial<Record<FailureReason | number, readonly [IconName, string]>>> = {
+  disconnected: ["offline", "Not known"],
+  "cluster-down": ["offline", "Not known"],
+  "recorder-down": ["offline", "Not known"],
+  "no-history": ["clock", "This cluster keeps no history"],
+  "not-saved": ["search", "Not saved"],
   403: ["lock", "You do not have permission to see this"],
   404: ["search", "Not found"],
   410: ["clock", "The history does not go back that far"],
 };
 
 function Failed({ failure }: { readonly failure: Failure }): ReactNode {
-  const [icon, title] = failureTitles[failure.status] ?? ["failed", "This could not be loaded"];
+  const [icon, title] = failureTitles[failure.reason ?? failure.status] ?? ["failed", "This could not be loaded"];
   return (
-    <Empty icon={icon} title={title}>
+    <Statement icon={icon} title={title}>
       {capitalized(failure.message)}
-    </Empty>
+    </Statement>
   );
 }
 
@@ -60,6 +75,7 @@ export function Placeholder(): ReactNode {
   return <div className="placeholder" role="status" aria-label="Loading" />;
 }
 
+/** Shows the result of a view, and says so if there is none or if it is no longer current. */
 export function Loaded<Result>({
   from,
   children,
@@ -71,11 +87,15 @@ export function Loaded<Result>({
   if (result === undefined) return failure === undefined ? <Placeholder /> : <Failed failure={failure} />;
   // An answer of the history has one if versions are withheld from the user.
   const warning = (result as { readonly warning?: string } | null)?.warning;
+  // The frame has a banner for these.
+  const isAnnounced = failure?.reason !== undefined;
   return (
-    <div className="loaded" aria-busy={isStale}>
+    <div className="loaded" aria-busy={isStale} data-outdated={failure !== undefined}>
       {warning !== undefined && <Notice tone="pending">{capitalized(warning)}</Notice>}
-      {failure !== undefined && <Notice tone="pending">This may be out of date: {failure.message}</Notice>}
-      {children(result)}
+      {failure !== undefined && !isAnnounced && (
+        <Notice tone="pending">This may be out of date: {failure.message}</Notice>
+      )}
+      <OutdatedContext value={failure !== undefined}>{children(result)}</OutdatedContext>
     </div>
   );
 }

@@ -5,10 +5,11 @@ import {
   type BrowserMessage,
   type Failure,
   heartbeatMs,
+  isRefusal,
   type ServerMessage,
   unauthorizedCode,
 } from "../../src/protocol.ts";
-import { refreshTokens, storedTokens, storeTokens } from "./credentials.ts";
+import { onSignOut, refreshTokens, storedTokens, storeTokens } from "./credentials.ts";
 
 export type OperationName = keyof Operations;
 
@@ -29,14 +30,18 @@ export type Handle<Input> = { readonly send: (input: Input) => void; readonly ca
 /** `rejected`: the stored token was not accepted. */
 export type Status = "connecting" | "connected" | "lost" | "signed-out" | "rejected";
 
-type Started = Listener<never> & { readonly message: BrowserMessage & { type: "start" }; input?: unknown };
+type Started = Listener<never> & {
+  readonly message: BrowserMessage & { type: "start" };
+  input?: unknown;
+  /** It has failed since its last result. */
+  isBehind?: boolean;
+};
 
 /** These have effects, so they are never started twice. */
 const notRepeatable: ReadonlySet<string> = new Set<OperationName>(["perform", "terminal"]);
+const disconnected: Failure = { status: 0, message: "the connection to the dashboard is lost", reason: "disconnected" };
 const reconnectMs = 1_000;
 const silenceMs = 4 * heartbeatMs;
-/** A token that is rejected this soon after a refresh will not be accepted after another one. */
-const refreshIntervalMs = 3_000;
 
 class Connection {
   status: Status = "connecting";
@@ -45,7 +50,16 @@ class Connection {
   #socket: WebSocket | undefined;
   #silence: number | undefined;
   #nextId = 1;
-  #refreshedMs = 0;
+  #isRenewing = false;
+
+  constructor() {
+    onSignOut(() => this.#end("signed-out"));
+  }
+
+  /** True while every view on the page is current. */
+  get isCurrent(): boolean {
+    return this.status === "connected" && !this.#started.values().some(({ isBehind }) => isBehind === true);
+  }
 
   readonly observe = (observer: () => void): (() => void) => {
     this.#observers.add(observer);
@@ -60,7 +74,7 @@ class Connection {
     this.#expectMessage();
     socket.onopen = () => socket.send(JSON.stringify({ type: "hello", token } satisfies BrowserMessage));
     socket.onmessage = ({ data }: MessageEvent<string>) => this.#receive(JSON.parse(data) as ServerMessage);
-    socket.onclose = ({ code }) => void this.#recover(code);
+    socket.onclose = ({ code }) => (code === unauthorizedCode ? this.#end("rejected") : this.#reconnect());
   }
 
   start<Name extends OperationName>(
@@ -74,11 +88,12 @@ class Connection {
       message: { type: "start", id, operation, parameters: parameters as object },
     };
     if (this.status !== "connected" && notRepeatable.has(operation)) {
-      listener.onFailure({ status: 0, message: "The dashboard is not connected. Nothing was changed." });
+      listener.onFailure({ status: 0, message: "the dashboard is not connected, so nothing was started" });
       listener.onEnd?.();
     } else {
       this.#started.set(id, started);
       this.#send(started.message);
+      if (this.status === "lost") listener.onFailure(disconnected);
     }
     return {
       send: (input) => {
@@ -87,6 +102,7 @@ class Connection {
       },
       cancel: () => {
         if (this.#started.delete(id)) this.#send({ type: "cancel", id });
+        this.#notify();
       },
     };
   }
@@ -106,10 +122,23 @@ class Connection {
     this.#expectMessage();
     if (message.type === "heartbeat") return;
     if (message.type === "welcome") return this.#resume();
+    if (message.type === "expired") return void this.#renew();
     const started = this.#started.get(message.id);
-    if (message.type === "result") started?.onResult(message.result as never);
-    else if (message.type === "failure") started?.onFailure(message.failure);
-    else if (this.#started.delete(message.id)) started?.onEnd?.();
+    if (started === undefined) return;
+    started.isBehind = message.type === "failure" && !isRefusal(message.failure);
+    if (message.type === "result") started.onResult(message.result as never);
+    else if (message.type === "failure") started.onFailure(message.failure);
+    else if (this.#started.delete(message.id)) started.onEnd?.();
+    this.#notify();
+  }
+
+  /** If the provider does not answer, the server asks again. */
+  async #renew(): Promise<void> {
+    if (this.#isRenewing) return;
+    this.#isRenewing = true;
+    const tokens = await refreshTokens().finally(() => (this.#isRenewing = false));
+    if (tokens === "refused") this.#end("rejected");
+    else if (tokens !== "unavailable") this.#send({ type: "renew", token: tokens.token });
   }
 
   #resume(): void {
@@ -123,29 +152,38 @@ class Connection {
 
   #expectMessage(): void {
     clearTimeout(this.#silence);
-    this.#silence = window.setTimeout(() => void this.#recover(0), silenceMs);
+    this.#silence = window.setTimeout(() => this.#reconnect(), silenceMs);
   }
 
-  async #recover(code: number): Promise<void> {
+  #reconnect(): void {
+    this.#disconnect();
+    this.#setStatus("lost");
+    this.#silence = window.setTimeout(() => this.open(), reconnectMs);
+  }
+
+  #end(status: "signed-out" | "rejected"): void {
+    this.#disconnect();
+    storeTokens(undefined);
+    this.#setStatus(status);
+  }
+
+  /** The server ends every operation of a socket that has closed. */
+  #disconnect(): void {
     clearTimeout(this.#silence);
     if (this.#socket !== undefined) Object.assign(this.#socket, { onclose: null, onmessage: null }).close();
     for (const [id, started] of this.#started) {
-      if (!notRepeatable.has(started.message.operation)) continue;
-      this.#started.delete(id);
-      started.onFailure({ status: 0, message: "The connection was lost. What you started may have taken effect." });
-      started.onEnd?.();
+      started.isBehind = true;
+      started.onFailure(disconnected);
+      if (notRepeatable.has(started.message.operation) && this.#started.delete(id)) started.onEnd?.();
     }
-    this.#setStatus(code === unauthorizedCode ? "connecting" : "lost");
-    if (code !== unauthorizedCode) return void setTimeout(() => this.open(), reconnectMs);
-    const mayRefresh = Date.now() - this.#refreshedMs > refreshIntervalMs;
-    this.#refreshedMs = Date.now();
-    if (mayRefresh && (await refreshTokens())) return this.open();
-    storeTokens(undefined);
-    this.#setStatus("rejected");
   }
 
   #setStatus(status: Status): void {
     this.status = status;
+    this.#notify();
+  }
+
+  #notify(): void {
     for (const observer of this.#observers) observer();
   }
 }

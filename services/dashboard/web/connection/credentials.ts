@@ -5,17 +5,39 @@ import type { SignInMethod, Tokens } from "../../src/protocol.ts";
 export const signInMethod = document.documentElement.dataset["signIn"] as SignInMethod;
 
 /** A personal key lasts, so that a bookmark works. A user's token ends with the tab. */
-const storage = signInMethod === "key" ? localStorage : sessionStorage;
+export const storage = signInMethod === "key" ? localStorage : sessionStorage;
 
 type PendingSignIn = { readonly state: string; readonly verifier: string; readonly returnTo: string };
 
+/** Changes whenever the user signs out. A tab that was asleep then finds that its tokens are from before. */
+const signOutKey = "signed-out";
+
+type Stored = Tokens & { readonly lastSignOut: string | null };
+
 export function storedTokens(): Tokens | undefined {
-  return read<Tokens>(storage, "tokens");
+  const stored = read<Stored>(storage, "tokens");
+  if (stored === undefined || (stored.lastSignOut ?? null) === localStorage.getItem(signOutKey)) return stored;
+  sessionStorage.clear();
+  return undefined;
 }
 
 export function storeTokens(tokens: Tokens | undefined): void {
   if (tokens === undefined) storage.removeItem("tokens");
-  else storage.setItem("tokens", JSON.stringify(tokens));
+  else storage.setItem("tokens", JSON.stringify({ ...tokens, lastSignOut: localStorage.getItem(signOutKey) }));
+}
+
+/** Signs out every tab of this browser, and discards their drafts. */
+export function signOut(): void {
+  localStorage.setItem(signOutKey, crypto.randomUUID());
+  dispatchEvent(new StorageEvent("storage", { key: signOutKey }));
+}
+
+export function onSignOut(listener: () => void): void {
+  addEventListener("storage", ({ key }) => {
+    if (key !== signOutKey) return;
+    sessionStorage.clear();
+    listener();
+  });
 }
 
 /** Takes the key or the authorization code out of the address, if it has one. */
@@ -52,19 +74,27 @@ export async function startOidcSignIn(): Promise<void> {
   location.assign(url);
 }
 
-/** False if the user has to sign in again. */
-export async function refreshTokens(): Promise<boolean> {
+/** After `refused`, the user has to sign in again. `unavailable`: the provider or the dashboard did not answer. */
+export async function refreshTokens(): Promise<Tokens | "refused" | "unavailable"> {
   const refreshToken = storedTokens()?.refreshToken;
-  const tokens =
-    refreshToken === undefined ? undefined : await post("refresh", { refreshToken }).catch(() => undefined);
-  storeTokens(tokens);
-  return tokens !== undefined;
+  if (refreshToken === undefined) return "refused";
+  try {
+    const tokens = await post("refresh", { refreshToken });
+    // The user may have signed out meanwhile.
+    if (storedTokens()?.refreshToken !== refreshToken) return "unavailable";
+    storeTokens(tokens);
+    return tokens;
+  } catch (error) {
+    return error instanceof Refusal ? "refused" : "unavailable";
+  }
 }
+
+class Refusal extends Error {}
 
 async function post<Answer = Tokens>(step: string, body: object): Promise<Answer> {
   const response = await fetch(`/auth/${step}`, { method: "POST", body: JSON.stringify(body) });
   const answer = (await response.json()) as Answer & { message?: string };
-  if (!response.ok) throw new Error(answer.message);
+  if (!response.ok) throw response.status === 400 ? new Refusal(answer.message) : new Error(answer.message);
   return answer;
 }
 

@@ -5,7 +5,7 @@ import type { Overview, Tally } from "../../src/views/problems.ts";
 import { Page } from "../components/controls.tsx";
 import { healthNames } from "../components/labels.tsx";
 import { ProblemList } from "../components/problems.tsx";
-import { Empty, Loaded } from "../components/states.tsx";
+import { Empty, Loaded, useIsOutdated } from "../components/states.tsx";
 import { useOperation } from "../connection/use-operation.ts";
 import { number } from "../format.ts";
 import { titleOf } from "../shell/navigation.tsx";
@@ -25,16 +25,7 @@ export function OverviewPage(): ReactNode {
         <h2>Latest changes</h2>
         {hasHistory && <Link to="/changes">All changes</Link>}
       </div>
-      {hasHistory ? (
-        <ChangeFeed pageSize={12} isShort />
-      ) : (
-        <div className="card">
-          <Empty icon="clock" title="This cluster keeps no history">
-            To see who changed what, run <code>keelson record DIRECTORY</code>, and start the dashboard with{" "}
-            <code>--recording DIRECTORY</code>.
-          </Empty>
-        </div>
-      )}
+      <ChangeFeed pageSize={12} isShort />
     </Page>
   );
 }
@@ -106,10 +97,11 @@ function TallyCard({ tally: { resource, counts } }: { readonly tally: Tally }): 
     counts[health] ? [{ health, count: counts[health] }] : [],
   );
   const [worst] = parts;
+  const isOutdated = useIsOutdated();
   return (
     <Link to={listPath(resource)} className="card tally">
       <span className="muted ellipsis">{kind && titleOf(kind)}</span>
-      <span className="tally-count">{number(parts.reduce((sum, { count }) => sum + count, 0))}</span>
+      <span className="tally-count">{isOutdated ? "–" : number(parts.reduce((sum, { count }) => sum + count, 0))}</span>
       <span className="meter" aria-hidden>
         {parts.toReversed().map(({ health, count }) => (
           <span key={health} className={`tone-${health}`} style={{ flexGrow: count }} />
@@ -118,9 +110,11 @@ function TallyCard({ tally: { resource, counts } }: { readonly tally: Tally }): 
       <span
         className={worst?.health === "failed" || worst?.health === "pending" ? `tone-${worst.health} toned` : "muted"}
       >
-        {worst === undefined
-          ? "none"
-          : `${parts.length === 1 && worst.health === "ok" ? "all" : number(worst.count)} ${healthNames[worst.health]}`}
+        {isOutdated
+          ? "not known"
+          : worst === undefined
+            ? "none"
+            : `${parts.length === 1 && worst.health === "ok" ? "all" : number(worst.count)} ${healthNames[worst.health]}`}
       </span>
     </Link>
   );

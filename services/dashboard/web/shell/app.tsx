@@ -1,10 +1,10 @@
 // The frame around every page: navigation, namespace, connection status and the time slider.
-import { type ReactNode, use, useState } from "react";
+import { type ReactNode, use, useEffect, useState } from "react";
 import { Route, Switch } from "wouter";
 import { ActionProvider } from "../actions/action-provider.tsx";
 import { Icon } from "../components/icon.tsx";
-import { Empty, ErrorBoundary, Notice } from "../components/states.tsx";
-import { signInMethod, storeTokens } from "../connection/credentials.ts";
+import { Empty, ErrorBoundary } from "../components/states.tsx";
+import { signInMethod, signOut } from "../connection/credentials.ts";
 import { useConnectionStatus, useOperation } from "../connection/use-operation.ts";
 import { ObjectPage } from "../object/object-page.tsx";
 import { ChangePage, ChangesPage } from "../pages/changes.tsx";
@@ -14,6 +14,7 @@ import { LogsPage } from "../pages/logs.tsx";
 import { OverviewPage } from "../pages/overview.tsx";
 import { TimelinePage } from "../pages/timeline.tsx";
 import { Navigation } from "./navigation.tsx";
+import { OutageBanners } from "./outage-banners.tsx";
 import { Palette, Shortcuts } from "./palette.tsx";
 import { SessionContext, useNamespace, useScope, ViewedTimeContext } from "./place.tsx";
 import { SignIn } from "./sign-in.tsx";
@@ -47,36 +48,35 @@ function SignedIn(): ReactNode {
     );
   return (
     <SessionContext value={session}>
-      <Frame trouble={trouble} />
+      <Frame />
     </SessionContext>
   );
 }
 
-function Frame({ trouble }: { readonly trouble: string | undefined }): ReactNode {
+function Frame(): ReactNode {
   const scope = useScope();
   const hasHistory = use(SessionContext)?.hasHistory === true;
   const clock = useOperation("clock", hasHistory ? scope : undefined);
   const [dialog, setDialog] = useState<"palette" | "shortcuts">();
   const openPalette = (): void => setDialog("palette");
   useKeys({ "mod+k": openPalette, ":": openPalette, "?": () => setDialog("shortcuts") });
-  const viewedMs = (scope.at === undefined ? clock.result?.nowMs : clock.result?.viewed.atMs) ?? Date.now();
+  const ownMs = useOwnTime();
+  const clockMs = scope.at === undefined ? clock.result?.nowMs : clock.result?.viewed.atMs;
+  // Ages go on counting without a history, and while it does not answer.
+  const viewedMs = (scope.at === undefined && clock.failure !== undefined ? undefined : clockMs) ?? ownMs;
   return (
     <ViewedTimeContext value={viewedMs}>
       <ActionProvider>
-        <div className="frame" data-past={scope.at !== undefined} data-offline={trouble !== undefined}>
+        <div className="frame" data-past={scope.at !== undefined}>
           <a className="skip" href="#content">
             Skip to content
           </a>
           <Navigation onAllKinds={openPalette} />
           <TopBar onSearch={openPalette} onHelp={() => setDialog("shortcuts")} />
           <main id="content" tabIndex={-1}>
-            {trouble !== undefined && (
-              <Notice tone="failed" icon="offline" isBanner>
-                <strong>{trouble}</strong> What you see may be out of date. Retrying…
-              </Notice>
-            )}
+            <OutageBanners />
             {scope.at !== undefined && <PastBanner at={scope.at} clock={clock.result} />}
-            <GapBanners at={scope.at} clock={clock.result} />
+            {clock.failure === undefined && <GapBanners at={scope.at} clock={clock.result} />}
             <ErrorBoundary>
               <Pages />
             </ErrorBoundary>
@@ -88,6 +88,15 @@ function Frame({ trouble }: { readonly trouble: string | undefined }): ReactNode
       </ActionProvider>
     </ViewedTimeContext>
   );
+}
+
+function useOwnTime(): number {
+  const [nowMs, setNowMs] = useState(Date.now);
+  useEffect(() => {
+    const timer = setInterval(() => setNowMs(Date.now()), 2_000);
+    return () => clearInterval(timer);
+  }, []);
+  return nowMs;
 }
 
 function Pages(): ReactNode {
@@ -120,10 +129,6 @@ function Pages(): ReactNode {
 function TopBar({ onSearch, onHelp }: Record<"onSearch" | "onHelp", () => void>): ReactNode {
   const session = use(SessionContext);
   const [namespace, setNamespace] = useNamespace();
-  const signOut = (): void => {
-    storeTokens(undefined);
-    location.reload();
-  };
   return (
     <header className="top-bar">
       <label className="field">
@@ -153,8 +158,8 @@ function TopBar({ onSearch, onHelp }: Record<"onSearch" | "onHelp", () => void>)
       <button type="button" className="search-button" onClick={onSearch}>
         <Icon name="search" /> Go to… <kbd>Ctrl K</kbd>
       </button>
-      <span className="identity" title={`on ${session?.server}`}>
-        <Icon name="user" /> {session?.user}
+      <span className="identity" title={`${session?.user} on ${session?.server}`}>
+        <Icon name="user" /> <span className="ellipsis">{session?.user}</span>
       </span>
       <button type="button" className="quiet" aria-label="Keyboard shortcuts" onClick={onHelp}>
         <Icon name="keyboard" />

@@ -5,6 +5,7 @@ import { SpanSelect } from "../components/controls.tsx";
 import { Icon } from "../components/icon.tsx";
 import { Notice } from "../components/states.tsx";
 import { connection } from "../connection/connection.ts";
+import { useIsCurrent } from "../connection/use-operation.ts";
 import { duration, timeOfDay } from "../format.ts";
 import { useScope, useTravel } from "./place.tsx";
 import { useKeys } from "./use-keys.ts";
@@ -14,6 +15,7 @@ const settleMs = 80;
 
 export function TimeSlider({ clock }: { readonly clock: Clock | undefined }): ReactNode {
   const [{ at }, travel] = [useScope(), useTravel()];
+  const isCurrent = useIsCurrent();
   const [spanMs, setSpanMs] = useState(3_600_000);
   /** Where the user holds the handle. A revision's own time can be much earlier, and the handle must not jump there. */
   const [held, setHeld] = useState<{ readonly ms: number; readonly revision?: number }>();
@@ -29,15 +31,15 @@ export function TimeSlider({ clock }: { readonly clock: Clock | undefined }): Re
   });
   useEffect(() => {
     if (held === undefined || held.revision !== undefined) return undefined;
-    let isCurrent = true;
+    let isWanted = true;
     const timer = setTimeout(() => {
       connection.call("revisionAt", { when: new Date(held.ms).toISOString() }).then(
-        (revision) => isCurrent && arrive(held.ms, revision),
-        () => isCurrent && setHeld(undefined),
+        (revision) => isWanted && arrive(held.ms, revision),
+        () => isWanted && setHeld(undefined),
       );
     }, settleMs);
     return () => {
-      isCurrent = false;
+      isWanted = false;
       clearTimeout(timer);
     };
   }, [held]);
@@ -121,8 +123,13 @@ export function TimeSlider({ clock }: { readonly clock: Clock | undefined }): Re
         <time>{timeOfDay(viewedMs)}</time>
         <span className="muted">revision {at ?? viewed?.revision}</span>
       </span>
-      <button type="button" className="live" aria-pressed={at === undefined} onClick={() => jump(undefined)}>
-        {clock?.isSaved === true ? "End" : "Live"}
+      <button
+        type="button"
+        className="live"
+        aria-pressed={at === undefined && isCurrent}
+        onClick={() => jump(undefined)}
+      >
+        {clock?.isSaved === true ? "End" : isCurrent || at !== undefined ? "Live" : "Not live"}
       </button>
     </section>
   );

@@ -39,6 +39,7 @@ export const dashboardParameters: {
   readonly [Name in OperationName]: (some: Choices) => Parameters<Operations[Name]>[1];
 } = {
   session: () => ({}),
+  outages: () => ({}),
   clock: scope,
   revisionAt: (some) => ({ when: String(some.revision()) }),
   problems: (some) => ({ ...scope(some), target: some.maybe(target(some)) }),
