@@ -12,6 +12,7 @@ import { readSigningFlags, signingFlags, type SigningConfig } from "./signing-fl
 import { readWorkerFlags, workerFlags, type Workers } from "./worker-flags.ts";
 
 const noEffect = "it has no effect here";
+const podEvictionTimeoutMs = 300_000;
 
 const spec = {
   ...leaderFlags("controller manager", "kube-controller-manager"),
@@ -40,9 +41,14 @@ const spec = {
   },
   "pod-eviction-timeout": {
     kind: "duration",
-    default: 300_000,
+    default: podEvictionTimeoutMs,
     unit: "s",
     help: "how long pods with the default toleration of 300 s stay on a node that is not ready or unreachable",
+  },
+  "evict-from-lost-nodes": {
+    kind: "bool",
+    default: true,
+    help: "replace pods that may safely run twice as soon as the loss of their node is confirmed; off without the controller taint-eviction, or with a longer --pod-eviction-timeout than the default",
   },
   "root-ca-file": {
     kind: "string",
@@ -81,6 +87,7 @@ export type ControllerManagerConfig = LeaderConfig & {
   readonly controllers: readonly string[];
   readonly nodes: { readonly monitorGraceMs: number; readonly startupGraceMs: number };
   readonly podEvictionTimeoutMs: number;
+  readonly evictsFromLostNodes: boolean;
   readonly rootCaFile: string | undefined;
   readonly signing: SigningConfig;
   readonly autoscaling: AutoscalerOptions;
@@ -131,6 +138,11 @@ export function parseControllerManagerConfig(
       startupGraceMs: values["node-startup-grace-period"],
     },
     podEvictionTimeoutMs: values["pod-eviction-timeout"],
+    // Whoever turns evictions off, or postpones them, does not want the early ones either.
+    evictsFromLostNodes:
+      values["evict-from-lost-nodes"] &&
+      chosen.includes("taint-eviction") &&
+      values["pod-eviction-timeout"] <= podEvictionTimeoutMs,
     rootCaFile: values["root-ca-file"],
     signing: readSigningFlags(values, []),
     autoscaling: readAutoscalerFlags(values, []),

@@ -27,11 +27,13 @@ import {
   loadBalancerController,
   type LoadBalancerOptions,
   localPathProvisioner,
+  lostNodeEvictionController,
   namespaceController,
   nodeIpamController,
   type NodeIpamOptions,
   nodeLifecycleController,
   type NodeLifecycleOptions,
+  nodeLossController,
   persistentVolumeBinder,
   podCertificateRequestCleaner,
   podGarbageCollector,
@@ -64,6 +66,7 @@ export type ControllerSettings = {
   readonly loadBalancer: LoadBalancerOptions;
   readonly disabledAddOns: readonly string[];
   readonly podEvictionTimeoutMs?: number;
+  readonly evictsFromLostNodes?: boolean;
   /** Undefined if this process does not allocate pod CIDRs. */
   readonly nodeIpam: NodeIpamOptions | undefined;
   /** If undefined, the bootstrap signer does not run. */
@@ -86,6 +89,9 @@ const catalogue: Readonly<Record<string, (settings: ControllerSettings) => Contr
   "clusterrole-aggregation": () => roleAggregationController,
   "root-ca-certificate-publisher": ({ rootCa }) => rootCaPublisher(rootCa),
   "node-lifecycle": ({ nodes }) => nodeLifecycleController(nodes),
+  "node-loss": () => nodeLossController,
+  "lost-node-eviction": ({ evictsFromLostNodes }) =>
+    evictsFromLostNodes === false ? undefined : lostNodeEvictionController,
   "taint-eviction": ({ podEvictionTimeoutMs: timeoutMs }) =>
     timeoutMs === undefined ? taintEvictionController : taintEvictionWithTimeout(timeoutMs),
   "pod-garbage-collector": () => podGarbageCollector,

@@ -54,6 +54,7 @@ export function prepareControllers(
   const specs = createControllers(config.controllers, {
     nodes: config.nodes,
     podEvictionTimeoutMs: config.podEvictionTimeoutMs,
+    evictsFromLostNodes: config.evictsFromLostNodes,
     rootCa: world.rootCa,
     signing: { authorities: world.authorities ?? new Map(), validMs: config.signing.validMs },
     mayAsk: new AccessReviews({ ...tools, clock, logger: telemetry.logger, scope: world.scope }).mayAsk,

@@ -1,5 +1,6 @@
 // Flags of keelson-kubelet, with upstream's names where they have the same meaning.
 import { parseQuantity, quantityValue } from "@keelson/api";
+import { nodeProxyAddressOf, nodeProxyFlags } from "@keelson/avoided-nodes";
 import { messageOf } from "@keelson/base";
 import {
   defaultThresholds,
@@ -95,6 +96,7 @@ const spec = {
     max: 3_600,
     help: "duration of the node's Lease, which is renewed at a quarter of it",
   },
+  ...nodeProxyFlags,
   "cluster-dns": { kind: "list", default: [], help: "cluster DNS servers for pods" },
   "cluster-domain": { kind: "string", default: "cluster.local", help: "DNS domain of the cluster" },
   "resolv-conf": {
@@ -244,6 +246,7 @@ export type KubeletConfig = {
   readonly capacity: Readonly<Record<string, string>>;
   readonly statusFrequencyMs: number;
   readonly leaseDurationSeconds: number;
+  readonly nodeProxyAddress?: string | undefined;
   readonly clusterDns: readonly string[];
   readonly clusterDomain: string;
   readonly resolvConf: string;
@@ -331,6 +334,7 @@ export function parseKubeletConfig(
   const api = apiConfigOf(values, problems);
   const resources = resourceConfigOf(values, problems);
   const shutdownPeriods = shutdownPeriodsOf(values, problems);
+  const nodeProxyAddress = nodeProxyAddressOf(values, problems);
   const logSize = parseQuantity(values["container-log-max-size"]);
   if (logSize === undefined) problems.push("--container-log-max-size must be a size such as 10Mi");
   if (values["image-gc-low-threshold"] >= values["image-gc-high-threshold"])
@@ -367,6 +371,7 @@ export function parseKubeletConfig(
       capacity,
       statusFrequencyMs: values["node-status-update-frequency"],
       leaseDurationSeconds: values["node-lease-duration-seconds"],
+      nodeProxyAddress,
       clusterDns: values["cluster-dns"],
       clusterDomain: values["cluster-domain"],
       resolvConf: values["resolv-conf"],

@@ -15,6 +15,7 @@ import {
   runMain,
   sha256Hex,
 } from "@keelson/adapters/node";
+import { followAvoidedNodes } from "@keelson/avoided-nodes";
 import { createPrng, toHex } from "@keelson/base";
 import { openCredentials } from "./certificates/credentials.ts";
 import { defaultResourceConfig } from "./cgroups/flags.ts";
@@ -66,6 +67,10 @@ await runMain({
         sha256: sha256Hex,
         machine,
         interfaces: interfaceAddresses,
+        avoidance:
+          config.nodeProxyAddress === undefined
+            ? undefined
+            : followAvoidedNodes({ ...world, http: createNodeHttpClient() }, config.nodeProxyAddress),
       },
       config,
     );

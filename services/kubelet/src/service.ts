@@ -32,6 +32,7 @@ import { KubeletMetrics } from "./metrics/kubelet-metrics.ts";
 import { NodeMetrics } from "./metrics/node-metrics.ts";
 import { describeNode } from "./node/describe-node.ts";
 import { realNode, simulatedNode, type NodeParts, type RealNodeWorld } from "./node/node-parts.ts";
+import { followLossReports } from "./node/loss-reports.ts";
 import { keepNodeLease } from "./node/node-lease.ts";
 import { NodeReporter } from "./node/node-reporter.ts";
 import { Semaphore } from "./pods/semaphore.ts";
@@ -199,7 +200,14 @@ class Kubelet implements KubeletService {
     await retryUntilDone(this.#world, "serve the kubelet's API", () => this.#serveApi(nodeMetrics));
     if (scope.stopped) return;
     this.#reporter.start(scope);
+    const { avoidance } = this.#world;
+    const suspect = {
+      informers: this.informers,
+      nodeName: this.#nodeName,
+      onTakenForSilent: () => this.#reporter.wake(),
+    };
     const lease = {
+      reports: avoidance && followLossReports({ ...suspect, avoidance }),
       client: this.#client,
       clock,
       prng: this.#jitter,

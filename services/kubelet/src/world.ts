@@ -1,5 +1,6 @@
 // What the kubelet needs from its process: ports, credentials and facts about the host.
 import type { Sha256Hex } from "@keelson/api";
+import type { Avoidance } from "@keelson/avoided-nodes";
 import type {
   Clock,
   Disk,
@@ -47,6 +48,8 @@ export type KubeletWorld = {
   readonly machine: Machine;
   /** Read again for each status. Simulated nodes have none. */
   readonly interfaces?: () => InterfaceAddresses;
+  /** What this machine's proxy knows of the other nodes. Without it, the kubelet reports no loss. */
+  readonly avoidance?: Avoidance | undefined;
   /** /statusz, /flagz and /configz. */
   readonly zPages?: ZPages | undefined;
 };

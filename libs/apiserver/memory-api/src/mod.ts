@@ -9,6 +9,8 @@ import {
   type KubeObject,
   strategyOf,
   keyOf,
+  objectKey,
+  resources,
   mergePatch,
   resourceId,
   splitKey,
@@ -189,7 +191,12 @@ class MemoryApiServer implements MemoryApi {
       object: this.#openWatch(type, options) as unknown as ApiWatch<T>,
     }));
 
-  read: ApiClient["read"] = async () => refuse(404, "NotFound", "not served");
+  /** Serves only the paths of single objects of built-in kinds. */
+  read: ApiClient["read"] = async (path) => {
+    const [, namespace, resource, name = ""] = /(?:\/namespaces\/([^/]+))?\/([^/]+)\/([^/]+)$/.exec(path) ?? [];
+    const type = Object.values<ResourceType>(resources).find((one) => one.resource === resource);
+    return type === undefined ? refuse(404, "NotFound", "not served") : this.get(type, objectKey(namespace, name));
+  };
 
   close(): void {
     this.cutWatches();

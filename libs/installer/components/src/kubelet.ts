@@ -25,6 +25,8 @@ export type KubeletOptions = {
   readonly serving?: KeyPairFiles;
   /** TLS bootstrapping: it requests and renews its client and serving certificates. */
   readonly bootstrap?: { readonly kubeconfig: string; readonly certDir: string };
+  /** `host:port` of the metrics of the node's proxy, if it has one. */
+  readonly nodeProxyAddress?: string | undefined;
   readonly hasCloudProvider?: boolean;
   readonly labels?: readonly string[];
   readonly taints?: readonly string[];
@@ -59,6 +61,7 @@ export function kubeletSpec(instance: Instance, options: KubeletOptions): Proces
       "rotate-certificates": true,
       "rotate-server-certificates": true,
     }),
+    "node-proxy-address": options.nodeProxyAddress,
     "cloud-provider": options.hasCloudProvider === true ? "external" : undefined,
     "node-labels": options.labels,
     "register-with-taints": options.taints,

@@ -197,6 +197,16 @@ export { acceptsOpenApiV2Protobuf, encodeOpenApiV2, openApiV2ProtobufType } from
 export { bootstrapTokenOf, bootstrapTokens, hasExpired, splitBootstrapToken } from "./tokens/bootstrap-token.ts";
 export { podNetworkReadyReason } from "./pod-network.ts";
 export { otherAddressesAnnotation, sourceAddressesOf } from "./node-addresses.ts";
+export {
+  isNodeLost,
+  nodeLeaseNamespace,
+  unreachableCondition,
+  unreachableConditionOf,
+  unreachableNodesAnnotation,
+  unreachableNodesIn,
+  unreachableReasons,
+  WitnessRing,
+} from "./node-loss.ts";
 export { wireGuardKeyAnnotation } from "./wireguard.ts";
 export { nodeNetworkSigner, nodeNetworkUsers } from "./tokens/node-network-users.ts";
 

@@ -24,6 +24,12 @@ export const revisionHistoryBytesMax = 2_000;
 export const recheckMs = 1_000;
 /** How often a NotReady node's plan rechecks the health of the other nodes. */
 export const othersRecheckMs = 5_000;
+/** How long a suspected node's kubelet has to answer. It tries every second. */
+export const suspectAnswerMs = 2_000;
+/** A fault is at least this old when the control plane acts on it: the time that witnesses wait, less their leeway. */
+export const lossEvidenceMs = 3_000;
+/** A node's Lease is overdue after this share of its duration: one and a half of the intervals between renewals. */
+export const leaseOverdueShare = 3 / 8;
 /** An evicted pod that does not terminate is dropped from disruptedPods after this long, as upstream. */
 export const disruptionMs = 120_000;
 /** How often a budget whose expected pod count is unknown is computed again. */

@@ -27,6 +27,8 @@ export type { NodeIpamOptions } from "./nodeipam/controller.ts";
 export { nodeIpamController } from "./nodeipam/controller.ts";
 export { nodeLifecycleController } from "./nodelifecycle/controller.ts";
 export type { NodeLifecycleOptions } from "./nodelifecycle/plan.ts";
+export { nodeLossController } from "./nodeloss/controller.ts";
+export { lostNodeEvictionController } from "./failover/eviction-controller.ts";
 export { persistentVolumeBinder } from "./persistentvolume/controller.ts";
 export { ephemeralVolumeController } from "./persistentvolume/ephemeral.ts";
 export { claimProtectionController, volumeProtectionController } from "./persistentvolume/protection.ts";

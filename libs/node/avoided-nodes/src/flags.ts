@@ -5,7 +5,7 @@ export const nodeProxyFlags = {
   "node-proxy-address": {
     kind: "string",
     default: undefined,
-    help: "host:port of the metrics of this machine's keelson-proxy; endpoints on nodes that it cannot reach are avoided",
+    help: "host:port of the metrics of this machine's keelson-proxy; it tells which nodes cannot be reached",
   },
 } as const satisfies FlagSpec;
 

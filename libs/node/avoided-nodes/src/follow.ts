@@ -1,5 +1,5 @@
 // Follows the report in which this machine's proxy names the nodes that it cannot reach, so that the DNS server, the
-// ingress and the API server avoid the same endpoints as the proxy's rules.
+// ingress and the API server avoid the same endpoints as the proxy's rules, and the kubelet can report a loss.
 import { AppError, messageOf } from "@keelson/base";
 import { readJson } from "@keelson/control/response-body";
 import type { Clock, HttpClient, HttpOrigin, Scope, Telemetry } from "@keelson/ports";
@@ -15,7 +15,9 @@ const staleAfterMs = 30_000;
 /** The nodes that this machine avoids. */
 export type Avoidance = {
   readonly nodes: AvoidedNodes;
-  /** `listener` runs after each change of `nodes`. */
+  /** See `Report.witnessed`. */
+  readonly witnessed?: readonly string[] | undefined;
+  /** `listener` runs after each change of either. */
   onChange(listener: () => void): void;
 };
 
@@ -46,6 +48,7 @@ export async function fetchReport(origin: HttpOrigin, after?: string): Promise<R
 
 class Follower implements Avoidance {
   nodes = AvoidedNodes.none;
+  witnessed: readonly string[] | undefined;
   readonly #world: FollowerWorld;
   readonly #listeners: (() => void)[] = [];
   #version: string | undefined;
@@ -71,10 +74,11 @@ class Follower implements Avoidance {
   /** Returns true if it got a new version. */
   async #ask(origin: HttpOrigin): Promise<boolean> {
     try {
-      const { version, nodes } = await fetchReport(origin, this.#version);
+      const { version, nodes, witnessed } = await fetchReport(origin, this.#version);
       this.#failingSinceMs = undefined;
       this.#isStale = false;
       if (version === this.#version) return false;
+      this.witnessed = witnessed;
       this.#set(version, new AvoidedNodes(nodes));
       return true;
     } catch (error) {
@@ -87,6 +91,11 @@ class Follower implements Avoidance {
   #failed(error: AppError): void {
     const { clock, telemetry } = this.#world;
     this.#failingSinceMs ??= clock.monoMs();
+    // A report to the control plane gets pods deleted, so it must be current.
+    if (this.witnessed !== undefined) {
+      this.witnessed = undefined;
+      this.#set(undefined, this.nodes);
+    }
     if (this.#isStale || clock.monoMs() - this.#failingSinceMs < staleAfterMs) return;
     this.#isStale = true;
     telemetry.logger.log("warn", "this machine's proxy does not report unreachable nodes", {

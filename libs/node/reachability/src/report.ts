@@ -28,15 +28,22 @@ export type ReportedNode = {
 export type Report = {
   readonly version: string;
   readonly nodes: readonly ReportedNode[];
+  /** The long silent nodes of which this one is a witness, for its kubelet to report. Absent if the proxy does not probe. */
+  readonly witnessed?: readonly string[];
   /** Why the proxy cannot probe any node, if it cannot. */
   readonly problem?: string;
 };
 
 /** Returns undefined for any other JSON value. Nodes with a verdict of a later release are left out. */
 export function readReport(value: unknown): Report | undefined {
-  const { version, nodes, problem } = (value ?? {}) as Partial<Report>;
+  const { version, nodes, witnessed, problem } = (value ?? {}) as Partial<Report>;
   if (typeof version !== "string" || !Array.isArray(nodes)) return undefined;
-  return { version, nodes: nodes.filter(isReportedNode), ...(typeof problem === "string" && { problem }) };
+  return {
+    version,
+    nodes: nodes.filter(isReportedNode),
+    ...(Array.isArray(witnessed) && { witnessed: witnessed.filter((name) => typeof name === "string") }),
+    ...(typeof problem === "string" && { problem }),
+  };
 }
 
 function isReportedNode(value: unknown): value is ReportedNode {

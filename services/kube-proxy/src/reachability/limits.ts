@@ -17,6 +17,12 @@ export const witnessesMax = 8;
 export const witnessPauseMs = 1_000;
 export const witnessTimeoutMs = 2_000;
 
+/**
+ * The silence after which a witness reports a node to the control plane. With the 2 s that its kubelet then has to answer,
+ * an outage of up to 5 s replaces no pod.
+ */
+export const reportAfterMs = 4_000;
+
 /** Connections outlast a silence of 5 s, with time for ARP to recover after it. */
 export const resetAfterMsDefault = 8_000;
 /** A node is unreachable after 2 s, and then needs a moment to show that its traffic still flows. */

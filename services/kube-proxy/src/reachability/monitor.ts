@@ -117,7 +117,7 @@ export class NodeMonitor {
       const { silences, suspects } = detector;
       for (const request of requests) socket.send(request);
       for (const name of connects) this.#connect(name, scope);
-      verdicts.update(changes);
+      verdicts.update(changes, silences);
       this.witnesses.update({ unreachable: [...silences.keys()], suspects }, scope);
       this.#resetter?.update(silences, scope);
       saver?.saveIfChanged(detector, scope);

@@ -1,6 +1,6 @@
 // The failure detector's verdicts as the rest of the world sees them: the nodes that the rules avoid, the report for
 // other programs, the log, Events and metrics.
-import type { Node } from "@keelson/api";
+import { type Node, WitnessRing } from "@keelson/api";
 import type { Prng } from "@keelson/base";
 import type { EventRecorder, Informer } from "@keelson/control";
 import type { Clock, Counter, Telemetry } from "@keelson/ports";
@@ -12,7 +12,7 @@ import {
   type Verdict,
 } from "@keelson/reachability";
 import { addressesOf, isReady } from "../node-view.ts";
-import { announceDelayMsPerNode } from "./limits.ts";
+import { announceDelayMsPerNode, reportAfterMs } from "./limits.ts";
 import type { ReportFeed } from "./report-feed.ts";
 
 export type VerdictsWorld = {
@@ -35,6 +35,8 @@ type Entry = {
   isAnnounced: boolean;
   /** Whether other nodes miss it too. */
   isConfirmed?: boolean;
+  /** Whether it has been silent for `reportAfterMs`, and still is. */
+  isLongSilent?: boolean;
 };
 
 const logMessages: Readonly<Record<Verdict, string>> = {
@@ -98,15 +100,32 @@ export class Verdicts {
     return this.#reported.find((node) => node.name === name)?.addresses ?? [];
   }
 
-  /** Takes the changes of one round, and publishes whatever is new. */
-  update(changes: ReadonlyMap<string, Verdict>): void {
+  /** Takes the changes of one round and the detector's `silences`, and publishes whatever is new. */
+  update(changes: ReadonlyMap<string, Verdict>, silences?: ReadonlyMap<string, number>): void {
     for (const [name, verdict] of changes) this.#change(name, verdict);
+    for (const [name, silenceMs] of silences ?? []) this.#noteSilence(name, silenceMs);
     for (const [name, entry] of this.#entries) this.#announceIfDue(name, entry);
     if (!this.#hasChanged && this.#world.feed.hasReport) return;
     this.#hasChanged = false;
     const nodes = this.#reportedNodes();
     this.#reported = nodes;
-    if (this.#world.feed.publish({ nodes })) this.#world.onChange(nodes);
+    if (this.#world.feed.publish({ nodes, witnessed: this.#witnessed() })) this.#world.onChange(nodes);
+  }
+
+  #noteSilence(name: string, silenceMs: number): void {
+    const entry = this.#entries.get(name);
+    const isLongSilent = silenceMs >= reportAfterMs;
+    if (entry === undefined || (entry.isLongSilent ?? false) === isLongSilent) return;
+    entry.isLongSilent = isLongSilent;
+    this.#hasChanged = true;
+  }
+
+  #witnessed(): readonly string[] {
+    const { nodeName, nodes } = this.#world;
+    const silent = [...this.#entries].filter(([, entry]) => entry.isLongSilent === true).map(([name]) => name);
+    if (silent.length === 0) return [];
+    const ring = new WitnessRing(nodes.list());
+    return silent.filter((name) => ring.witnessesOf(name).includes(nodeName)).sort();
   }
 
   #change(name: string, verdict: Verdict): void {

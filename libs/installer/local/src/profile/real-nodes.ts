@@ -100,6 +100,7 @@ export function realNodes(
           port: 10_250,
           cgroupRoot,
           shutdownFile,
+          nodeProxyAddress: "127.0.0.1:10249",
           hasCloudProvider: input.identity.options.cloudProvider !== undefined,
           dns: { address: network.families[0].dnsAddress, domain: localDnsDomain },
           showsSharedProcesses: i === 0,

@@ -13,7 +13,7 @@ import { disabledPartsOf } from "@keelson/lifecycle";
 import type { ProcessSpec } from "@keelson/supervisor";
 import { ownRuntimeOf } from "../host/own-runtime.ts";
 import { protectionOfKubelet } from "../host/protection.ts";
-import { machinePorts, openAddress } from "../listeners.ts";
+import { machinePorts, nodeProxyAddress, openAddress } from "../listeners.ts";
 import { machinePki } from "../pki/shared-keys.ts";
 import { kubeletCertDir } from "../pki/worker-certificates.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
@@ -108,6 +108,7 @@ function kubelet(input: MachineInput, runtime: readonly ProcessSpec[]): ProcessS
     clientCaFile: caFile,
     // A control-plane machine has the CA's key and signs its own certificates.
     ...(role === "control-plane" ? { serving } : { bootstrap }),
+    nodeProxyAddress: nodeProxyAddress(settings),
     hasCloudProvider: cluster.cloudProvider !== undefined,
     labels: settings.labels,
     taints: settings.taints,

@@ -51,7 +51,8 @@ export function fitOf(set: DaemonSet, node: Node): Fit {
   return { start: stay && untolerated(taints, tolerations, ["NoSchedule"]) === undefined, stay };
 }
 
-function matchesNode(spec: PodSpec | undefined, node: Node): boolean {
+/** Whether the node has the name, the labels and the affinity that a pod asks for. */
+export function matchesNode(spec: PodSpec | undefined, node: Node): boolean {
   const name = node.metadata.name ?? "";
   if ((spec?.nodeName ?? "") !== "" && spec?.nodeName !== name) return false;
   if (!hasLabels(node.metadata.labels, spec?.nodeSelector ?? {})) return false;

@@ -5,6 +5,7 @@
 import {
   formatTime,
   idlePlan,
+  isNodeLost,
   keyOf,
   parseTime,
   resources,
@@ -23,9 +24,12 @@ import { eventAbout } from "../shared/events.ts";
 import { freshReportMs, othersRecheckMs, recheckMs } from "../limits.ts";
 import { sameJson } from "../shared/names.ts";
 import { isReady } from "../shared/pods.ts";
+import { outageExtent, type OutageExtent, type OutageRule } from "./outage.ts";
 
 const type = resources.nodes;
 const leaseNamespace = "kube-node-lease";
+/** Upstream stops evictions only in a zone of at most 50 nodes. */
+const outageRule: OutageRule = { isDown: (node) => !isNodeReady(node), zoneNodesMax: 50 };
 
 export type NodeLifecycleOptions = {
   /** Time without a heartbeat after which a node becomes Unknown. */
@@ -74,11 +78,11 @@ type Silence = { readonly context: PlanContext; readonly silentMs: number; reado
 
 /** The node's conditions, taints and pods, given the time since its last heartbeat. */
 function planForSilence(view: ObjectView, node: Node, { context, silentMs, graceMs }: Silence): Plan {
-  const silent = silentMs >= graceMs;
+  const silent = silentMs >= graceMs || isNodeLost(node);
   const conditions = silent ? silentConditions(node, context.nowMs) : (node.status?.conditions ?? []);
   const nextNode: Node = { ...node, status: { ...node.status, conditions } };
   const ready = readyCondition(nextNode)?.status;
-  const lost = (ready ?? "True") === "True" ? "few" : outageExtent(view, node);
+  const lost = (ready ?? "True") === "True" ? "few" : outageExtent(view, node, outageRule);
   const taints = nextTaints(nextNode, context.nowMs, lost);
   const steps: (readonly Action[])[] = [];
   const changed = !sameJson(conditions, node.status?.conditions ?? []);
@@ -100,35 +104,6 @@ function planForSilence(view: ObjectView, node: Node, { context, silentMs, grace
   if (steps.length === 0) return { steps, ...wake, why: "" };
   return { steps, ...wake, why: describe(node, { silent, silentMs, ready, taints, pods: pods.length }) };
 }
-
-/**
- * Detects a large outage. If no node is ready, or most of a small zone is not, a network partition is more likely and
- * the remaining nodes could not take the pods. Upstream's threshold: 55% of a zone of at most 50 nodes, and more than
- * two. A zone that is down entirely is evacuated into the others. Nodes without a zone label form one zone.
- */
-function outageExtent(view: ObjectView, node: Node): OutageExtent {
-  const nodes = view.list(type).filter(({ metadata }) => metadata.labels?.[excludeDisruptionLabel] === undefined);
-  const isDown = (one: Node): boolean => keyOf(one) === keyOf(node) || !isNodeReady(one);
-  if (nodes.length > 0 && nodes.every(isDown)) return "all";
-  const [region, zone] = [regionOf(node), zoneOf(node)];
-  const inZone = nodes.filter((one) => zoneOf(one) === zone && regionOf(one) === region);
-  const down = inZone.filter(isDown).length;
-  if (inZone.length > smallZoneNodes || down === inZone.length) return "few";
-  return down > 2 && down / inZone.length >= 0.55 ? "most" : "few";
-}
-
-function zoneOf({ metadata: { labels } }: Node): string {
-  return labels?.["failure-domain.beta.kubernetes.io/zone"] ?? labels?.["topology.kubernetes.io/zone"] ?? "";
-}
-
-function regionOf({ metadata: { labels } }: Node): string {
-  return labels?.["failure-domain.beta.kubernetes.io/region"] ?? labels?.["topology.kubernetes.io/region"] ?? "";
-}
-
-type OutageExtent = "few" | "most" | "all";
-const smallZoneNodes = 50;
-/** A node with this label does not count when an outage is measured. */
-const excludeDisruptionLabel = "node.kubernetes.io/exclude-disruption";
 
 type StatusFacts = {
   readonly context: PlanContext;
@@ -160,7 +135,8 @@ const unknownReason = "NodeStatusUnknown";
 const neverReason = "NodeStatusNeverUpdated";
 const observed = ["Ready", "MemoryPressure", "DiskPressure", "PIDPressure"];
 
-function silentConditions(node: Node, nowMs: number): readonly NodeCondition[] {
+/** The conditions of a node whose kubelet is not heard. */
+export function silentConditions(node: Node, nowMs: number): readonly NodeCondition[] {
   const present = node.status?.conditions ?? [];
   const now = formatTime(nowMs);
   const kept = present.filter((condition) => !observed.includes(condition.type));

@@ -24,7 +24,9 @@ import { sameJson } from "../shared/names.ts";
 import { createdMs, isTerminating, podCondition } from "../shared/pods.ts";
 
 const lostNodeTaints: ReadonlySet<string> = new Set(["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"]);
-const defaultTolerationSeconds = 300;
+export const unreachableTaint: Taint = { key: "node.kubernetes.io/unreachable", effect: "NoExecute" };
+/** For how long a pod tolerates those taints, unless it says otherwise. */
+export const defaultTolerationSeconds = 300;
 
 export const taintEvictionController: ControllerSpec = {
   name: "taint-eviction",
