@@ -138,3 +138,8 @@ export function splitLeadingFlags(argv: readonly string[]): {
   }
   return { leading: argv.slice(0, at), rest: argv.slice(at) };
 }
+
+/** Returns the error for a wrong command line. */
+export function usageError(...problems: readonly string[]): AppError {
+  return new AppError("cli.usage", problems.join("; "));
+}

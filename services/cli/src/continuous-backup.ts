@@ -21,8 +21,8 @@ import {
   type StoreLog,
 } from "@keelson/backup";
 import { createScope, type FlagSpec, type FlagValues } from "@keelson/process";
+import { usageError } from "./arguments.ts";
 import type { CommandContext } from "./command.ts";
-import { usage } from "./commands/snapshot.ts";
 
 export const continuousFlags = {
   to: { kind: "string", default: undefined, help: "a directory, or s3://BUCKET/PREFIX" },
@@ -53,12 +53,12 @@ export function settingsOf(
   env: CommandContext["env"],
   ownPassphrase?: () => string | undefined,
 ): ContinuousSettings {
-  if (values.to === undefined) throw usage(["specify the location with --to"]);
-  if (values.keep < keepMsMin) throw usage(["--keep must be a duration of at least 1h, such as 30d"]);
+  if (values.to === undefined) throw usageError("specify the location with --to");
+  if (values.keep < keepMsMin) throw usageError("--keep must be a duration of at least 1h, such as 30d");
   const location = parseLocation(values.to, values, env);
   const passphrase = readPassphrase(values["passphrase-file"], env) ?? ownPassphrase?.();
   if (passphrase === undefined)
-    throw usage(["a continuous backup is always encrypted: give --passphrase-file or KEELSON_BACKUP_PASSPHRASE"]);
+    throw usageError("a continuous backup is always encrypted: give --passphrase-file or KEELSON_BACKUP_PASSPHRASE");
   return { location, passphrase, keepMs: values.keep };
 }
 

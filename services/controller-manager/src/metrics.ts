@@ -57,7 +57,7 @@ export function reportObjects(metrics: Metrics, informers: Informers, controller
     "Number of HorizontalPodAutoscalers.",
   );
   const clear = (): void => {
-    for (const gauge of [claims, allowed, unavailable, desired, autoscalers]) gauge.clear?.();
+    for (const gauge of [claims, allowed, unavailable, desired, autoscalers]) gauge.clear();
   };
   const forget = metrics.onCollect(() => {
     clear();

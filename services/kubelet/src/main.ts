@@ -1,5 +1,4 @@
 // Entry point of keelson-kubelet.
-import { readFileSync } from "node:fs";
 import { arch, cpus, hostname, platform, release, totalmem } from "node:os";
 import { createGrpcJsClient, createGrpcJsServer } from "@keelson/adapters/grpc-js";
 import { createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
@@ -10,10 +9,11 @@ import {
   createNodeNetProbe,
   createNodePrograms,
   createNodeSecrets,
-  readTextFile,
   interfaceAddresses,
+  readTextFile,
   runMain,
   sha256Hex,
+  tryReadText,
 } from "@keelson/adapters/node";
 import { followAvoidedNodes } from "@keelson/avoided-nodes";
 import { createPrng, toHex } from "@keelson/base";
@@ -86,22 +86,13 @@ function thisMachine(): Machine {
     architecture: { x64: "amd64", arm64: "arm64" }[arch() as "x64" | "arm64"] ?? arch(),
     operatingSystem: platform(),
     kernelVersion: release(),
-    osImage: /^PRETTY_NAME="?([^"\n]*)/m.exec(contents("/etc/os-release"))?.[1] ?? "Linux",
+    osImage: /^PRETTY_NAME="?([^"\n]*)/m.exec(tryReadText("/etc/os-release") ?? "")?.[1] ?? "Linux",
     machineId,
     bootId: firstLine("/proc/sys/kernel/random/boot_id"),
-    isInUserNamespace: isUserNamespace(contents("/proc/self/uid_map")),
+    isInUserNamespace: isUserNamespace(tryReadText("/proc/self/uid_map") ?? ""),
   };
 }
 
 function firstLine(path: string): string {
-  return contents(path).split("\n")[0] ?? "";
-}
-
-/** Empty if the host has no such file. */
-function contents(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return ""; // not on this system: the field stays empty
-  }
+  return tryReadText(path)?.split("\n")[0] ?? "";
 }

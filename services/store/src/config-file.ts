@@ -1,5 +1,5 @@
 // Reads etcd's configuration file into settings by flag name.
-import { messageOf } from "@keelson/base";
+import { isRecord, messageOf } from "@keelson/base";
 import type { FlagSpec } from "@keelson/process";
 import type { Findings } from "./flags.ts";
 import { reportUnknownKey } from "./unknown-settings.ts";
@@ -58,20 +58,16 @@ function flatten(file: unknown, { flags, problems, warnings }: Reading): Record<
       const joined = `${groups.get(group ?? "") ?? ""}${key}`;
       const name = group === undefined ? joined : (renamed.get(joined) ?? joined);
       const flag = Object.hasOwn(flags, name) ? flags[name] : undefined;
-      if (groups.has(name) && isMap(value)) visit(value, name);
+      if (groups.has(name) && isRecord(value)) visit(value, name);
       else if (flag !== undefined) settings[name] = flagText(flag, value);
       // etcd skips every unknown key. A misspelt TLS setting would leave a port open, so that is an error here.
       else if (group?.endsWith("-security") === true) problems.push(`unknown setting in ${group}: ${key}`);
       else reportUnknownKey(name, { flags, problems, warnings });
     }
   };
-  if (isMap(file)) visit(file, undefined);
+  if (isRecord(file)) visit(file, undefined);
   else if (file !== null && file !== undefined) problems.push("the configuration file must hold a map of settings");
   return settings;
-}
-
-function isMap(value: unknown): value is object {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** A value as it is written on the command line. etcd's file is YAML 1.1, and gives durations in nanoseconds. */

@@ -56,7 +56,7 @@ await runMain({
       "Latency of backend commits, in seconds.",
       commitSeconds,
     );
-    commits.declare?.();
+    commits.declare();
     const archive = `${config.dataDir}/${archiveDirectory}`;
     if (config.archive === undefined && existsSync(archive))
       logger.log("warn", "without --archive nothing is erased from the archive; remove it if it is not needed", {

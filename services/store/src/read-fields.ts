@@ -1,5 +1,5 @@
 // Reads one of the data directory's small JSON files.
-import { strictText } from "@keelson/base";
+import { jsonFields, strictText } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
 
 /** A file that is missing or damaged has no fields. The caller checks those that it needs. */
@@ -8,9 +8,5 @@ export async function readFields(disk: Disk, path: string): Promise<Readonly<Rec
   const file = await disk.open(path);
   const bytes = await file.read(0, await file.size());
   await file.close();
-  try {
-    return { ...(JSON.parse(strictText(bytes) ?? "") as object | null) };
-  } catch {
-    return {}; // JSON.parse throws only SyntaxError
-  }
+  return jsonFields(strictText(bytes));
 }

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { apiVersionOf, type ObjectLike, type Pod, resources, type ResourceType } from "@keelson/api";
+import { formatApiVersion, type ObjectLike, type Pod, resources, type ResourceType } from "@keelson/api";
 import { createPrng, must } from "@keelson/base";
 import { explainScheduling, readSchedulerConfiguration, withVerdict } from "@keelson/scheduling";
 import { startServer } from "../../bench/apiserver/servers.ts";
@@ -152,10 +152,10 @@ async function createReplicaSet(namespace: string): Promise<void> {
 
 async function send<T extends ObjectLike>(method: string, type: ResourceType, object: T): Promise<T> {
   const { namespace, name } = object.metadata ?? {};
-  const root = `/${type.group === "" ? "api" : "apis"}/${apiVersionOf(type)}`;
+  const root = `/${type.group === "" ? "api" : "apis"}/${formatApiVersion(type)}`;
   const collection = `${root}${namespace === undefined ? "" : `/namespaces/${namespace}`}/${type.resource}`;
   const { status, body } = await (method === "POST"
-    ? server.client.ask(method, collection, { ...object, apiVersion: apiVersionOf(type), kind: type.kind })
+    ? server.client.ask(method, collection, { ...object, apiVersion: formatApiVersion(type), kind: type.kind })
     : server.client.ask(method, `${collection}/${name}${method === "DELETE" ? "?gracePeriodSeconds=0" : ""}`));
   if (status >= 300) throw new Error(`${method} ${collection}: ${body.toString()}`);
   return JSON.parse(body.toString()) as T;

@@ -7,7 +7,7 @@ import { isTest, readSources } from "./sources.ts";
 const root = "services/apiserver/src/";
 
 const layers: FolderLayers = [
-  ["ids.ts", "limits.ts", "outcome.ts", "tls-files.ts", "world.ts"],
+  ["ids.ts", "limits.ts", "valid-config.ts", "outcome.ts", "tls-files.ts", "world.ts"],
   ["request", "encryption", "offline-world.ts", "live-token-keys.ts", "self-signed.ts", "tls.ts", "version.ts"],
   ["cache"],
   ["catalog", "storage"],

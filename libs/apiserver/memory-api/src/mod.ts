@@ -1,22 +1,22 @@
 // An in-memory API server for running control loops in virtual time. It uses the real server's verbs and strategies,
 // but does no validation.
 import {
-  apiVersionOf,
   builtinKinds,
+  formatApiVersion,
   formatTime,
   jsonEqual,
+  keyOf,
   type Kind,
   type KubeObject,
-  strategyOf,
-  keyOf,
-  objectKey,
-  resources,
   mergePatch,
-  resourceId,
-  splitKey,
+  objectKey,
   type ObjectKey,
   type ObjectLike,
+  resourceId,
+  resources,
   type ResourceType,
+  splitKey,
+  strategyOf,
 } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient, ApiFailure, ApiOutcome, ApiWatch, ListOptions, WatchEvent } from "@keelson/control";
@@ -243,7 +243,7 @@ class MemoryApiServer implements MemoryApi {
   #put(type: ResourceType, object: ObjectLike, event: "ADDED" | "MODIFIED"): ObjectLike {
     const stored = {
       ...object,
-      apiVersion: apiVersionOf(type),
+      apiVersion: formatApiVersion(type),
       kind: type.kind,
       metadata: { ...object.metadata, resourceVersion: String(++this.revision) },
     };

@@ -1,6 +1,6 @@
 // Continue tokens for paginated lists: base64url of `{"v":"meta.k8s.io/v1","rv":N,"start":"ns/name\0"}`. Any API server
 // accepts another's tokens; a malformed token is rejected before the store is read.
-import { decodeBase64Loose, encodeBase64Url, strictText, utf8 } from "@keelson/base";
+import { decodeBase64Loose, encodeBase64Url, isRecord, strictText, tryParseJson, utf8 } from "@keelson/base";
 
 export type ContinueToken = {
   /** The revision all pages are read at; -1: at the newest ("inconsistent continuation"). */
@@ -25,8 +25,8 @@ export function encodeContinue(token: ContinueToken): string {
 export function decodeContinue(text: string): ContinueResult {
   const bytes = decodeBase64Loose(text);
   const json = bytes === undefined ? undefined : strictText(bytes);
-  const parsed = json === undefined ? undefined : parse(json);
-  if (parsed === undefined) return { ok: false, problem: "continue key is not valid" };
+  const parsed = tryParseJson(json);
+  if (!isRecord(parsed)) return { ok: false, problem: "continue key is not valid" };
   const { v, rv, start, exact } = parsed;
   if (v !== version)
     return {
@@ -47,13 +47,4 @@ export function decodeContinue(text: string): ContinueResult {
     return { ok: false, problem: `continue key is not valid: ${start}` };
   }
   return { ok: true, token: { revision: rv, start, ...(exact === true && { isExact: true }) } };
-}
-
-function parse(json: string): Record<string, unknown> | undefined {
-  try {
-    const value: unknown = JSON.parse(json);
-    return typeof value === "object" && value !== null ? (value as Record<string, unknown>) : undefined;
-  } catch {
-    return undefined; // not JSON: not one of our tokens
-  }
 }

@@ -8,7 +8,7 @@ export type { Negotiated, Shape } from "./negotiate.ts";
 export { acceptsKind, negotiate, protobufMedia } from "./negotiate.ts";
 export { withField, withMeta } from "./object.ts";
 export type { Query } from "./query.ts";
-export { decodeSegment, first, flag, parseQuery } from "./query.ts";
+export { first, flag, parseQuery } from "./query.ts";
 export type { RequestInfo } from "./request-info.ts";
 export type { LinkPlace } from "./proxy/links.ts";
 export { HtmlLinks, proxiedLink } from "./proxy/links.ts";

@@ -1,5 +1,6 @@
 // Query string parsing without the URL class, which pure layers lack. `+` is a space and malformed escapes are kept as
 // they are, matching the values that Go's handlers receive.
+import { tryDecodePercent } from "@keelson/base";
 
 export type Query = ReadonlyMap<string, readonly string[]>;
 
@@ -31,20 +32,10 @@ export function flag(query: Query, name: string): boolean {
   return value !== "false" && value !== "0";
 }
 
-/** Percent-decoding of one path segment; undefined when it is malformed. */
-export function decodeSegment(segment: string): string | undefined {
-  if (!segment.includes("%")) return segment;
-  try {
-    return decodeURIComponent(segment);
-  } catch {
-    return undefined; // the only thing it throws for is a malformed escape
-  }
-}
-
 /** More pairs than fit in a request's headers, so that no argument of an exec command is dropped. */
 const pairsMax = 8_192;
 
 function decode(text: string): string {
   const spaced = text.replaceAll("+", " ");
-  return decodeSegment(spaced) ?? spaced;
+  return tryDecodePercent(spaced) ?? spaced;
 }

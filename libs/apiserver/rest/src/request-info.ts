@@ -1,7 +1,8 @@
 // Parses method, path and query into the RequestInfo that authorization, audit and routing share, as upstream does. The
 // router checks whether the resource exists and has that scope.
 import { localPath, parseFieldTerms, parseSelector, pathSegmentProblems, requiredValue } from "@keelson/api";
-import { decodeSegment, first, flag, type Query } from "./query.ts";
+import { tryDecodePercent } from "@keelson/base";
+import { first, flag, type Query } from "./query.ts";
 
 export type RequestInfo = {
   /** False for discovery, health, metrics and everything else outside /api/v1/… and /apis/<group>/<version>/…. */
@@ -40,7 +41,7 @@ export function parseRequestInfo(method: string, path: string, query: Query): Re
   const parts: string[] = [];
   for (const segment of path.split("/")) {
     if (segment === "") continue;
-    const decoded = decodeSegment(segment);
+    const decoded = tryDecodePercent(segment);
     if (decoded === undefined) return undefined;
     parts.push(decoded);
   }

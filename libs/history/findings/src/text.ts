@@ -47,11 +47,6 @@ export function isCredentialName(name: string): boolean {
   return /pass|pwd|secret|token|credential|key$|auth/i.test(name);
 }
 
-/** A count with its noun: "1 node", "3 nodes". */
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
-}
-
 /** The first few distinct items as a list for a sentence: "a, b, c and 2 more". */
 export function listed(items: Iterable<string>, shownMax = 3): string {
   const all = [...new Set(items)];

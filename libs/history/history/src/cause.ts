@@ -1,5 +1,5 @@
 // Reads the cause that is stored with a revision. Any client of the store can write one, so every field is checked.
-import { text } from "@keelson/base";
+import { jsonFields, text } from "@keelson/base";
 import type { AuthorSource, WriteCause } from "@keelson/etcd-client";
 
 const textFields = [
@@ -59,11 +59,7 @@ const timeMsMax = 8.64e15;
 
 function parseFields(bytes: Uint8Array): Readonly<Record<string, unknown>> {
   if (bytes.length === 0) return {};
-  try {
-    return (JSON.parse(text(bytes)) ?? {}) as Record<string, unknown>;
-  } catch {
-    return {}; // not JSON: the revision has no usable cause
-  }
+  return jsonFields(text(bytes));
 }
 
 const componentUser =

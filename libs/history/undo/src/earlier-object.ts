@@ -1,9 +1,9 @@
 // Plans the return from an object to the earlier one of its name, which was deleted: as an update where the API allows
 // that, and otherwise by replacing the object once more.
 import {
-  apiVersionOf,
   controllerReference,
   fieldAt,
+  formatApiVersion,
   isTerminating,
   jsonEqual,
   type JsonObject,
@@ -94,7 +94,7 @@ export function mayBeReplaced(ref: ObjectRef): boolean {
 /** Returns a field for which validation rejects the update. The rules of custom resources show only in the dry run. */
 function immutableField({ kinds }: Reader, ref: ObjectRef, { before, after }: Edit): string | undefined {
   const kind = kinds.all.find(
-    (one) => resourceName(one) === resourceName(ref) && apiVersionOf(one) === textAt(before, "apiVersion"),
+    (one) => resourceName(one) === resourceName(ref) && formatApiVersion(one) === textAt(before, "apiVersion"),
   );
   if (kind === undefined || isCustom(ref)) return undefined;
   // The allocator checks a Service's address, and not the strategy.

@@ -1,5 +1,6 @@
 // What an encrypted backup carries beside the snapshot: all that a restore on new machines needs.
 import { posix } from "node:path";
+import { isRecord } from "@keelson/base";
 import { damaged } from "./errors.ts";
 
 export type BackupManifest = {
@@ -57,10 +58,6 @@ function problemOf(value: unknown): string | undefined {
 
 function isPlainPath(path: string): boolean {
   return !/[\p{Cc}\\]/u.test(path) && path.split("/").every((part) => !["", ".", ".."].includes(part));
-}
-
-export function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function isTexts(value: unknown): value is Record<string, string> {

@@ -2,6 +2,7 @@
 // deleted): found by the data directory in their environment, and stopped before anything is started again.
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { tryReadText } from "@keelson/adapters/node";
 import { Deadline } from "./deadline.ts";
 import { sourceEnding } from "./own-modules/bundles.ts";
 
@@ -78,9 +79,5 @@ function parentOf(pid: number): number {
 
 /** Empty for a process that is gone, or is another user's. */
 function textOf(pid: number, file: "stat" | "environ" | "cmdline"): string {
-  try {
-    return readFileSync(`/proc/${pid}/${file}`, "utf8");
-  } catch {
-    return "";
-  }
+  return tryReadText(`/proc/${pid}/${file}`) ?? "";
 }

@@ -15,7 +15,7 @@ export type {
 } from "./plan/plan.ts";
 export { idlePlan } from "./plan/plan.ts";
 export type { ObjectKey, ObjectLike, OwnerReferenceLike, ResourceType } from "./plan/resource-type.ts";
-export { apiVersionOf, keyOf, objectKey, resourceId, resourceType, splitKey } from "./plan/resource-type.ts";
+export { keyOf, objectKey, resourceId, resourceType, splitKey } from "./plan/resource-type.ts";
 
 // object: the JSON model
 export type { IntOrString, JsonObject, JsonValue, QuantityText } from "./object/json.ts";
@@ -36,7 +36,7 @@ export {
   textAt,
 } from "./object/fields.ts";
 export type { GroupVersionKind, GroupVersionResource, KubeObject } from "./object/kube-object.ts";
-export { controllerOf, formatApiVersion, parseApiVersion, qualifiedResource } from "./object/kube-object.ts";
+export { controllerOf, formatApiVersion, parseApiVersion } from "./object/kube-object.ts";
 export { isDrainable, isMirrorPod, mirrorAnnotation } from "./object/node-pods.ts";
 
 // gen: types of every built-in kind and `resources`, the typed constants

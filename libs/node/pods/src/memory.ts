@@ -1,7 +1,7 @@
 // A pod worker's in-memory state, which the runtime does not have: image pulls, backoffs, pending stops and probe
 // results. It is plain data with one function per transition. A kubelet restart loses it, which resets the backoffs.
 // Its times are monotonic, so that no backoff or deadline changes when the wall clock is set.
-import type { Container, Pod } from "@keelson/api";
+import { type Container, isTerminating, type Pod } from "@keelson/api";
 import { nextBackoffMs } from "@keelson/base";
 import {
   crashBackoffResetMs,
@@ -12,7 +12,7 @@ import {
   setupRetryMaxMs,
   setupRetryMinMs,
 } from "./limits.ts";
-import { initContainers, isTerminating, mainContainers } from "./pod-spec.ts";
+import { initContainers, mainContainers } from "./pod-spec.ts";
 import type { RuntimeContainer, RuntimePod } from "./runtime-view.ts";
 
 /** `image` is the name that the container's spec had. */

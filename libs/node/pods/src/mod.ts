@@ -90,7 +90,6 @@ export {
   initContainers,
   isSidecar,
   isTerminalPhase,
-  isTerminating,
   mainContainers,
   runsToCompletion,
   podLabel,
@@ -150,7 +149,7 @@ export type { FilesSource, VolumeFile, VolumeFiles } from "./volumes/volume-file
 export { volumeFiles } from "./volumes/volume-files.ts";
 export type { VolumeSetup } from "./volumes/volume-setup.ts";
 export { mountProblem, persistentVolumeSetup, volumeSetup } from "./volumes/volume-setup.ts";
-export { isMirror, isStatic, mirrorOf, mirrors, staticPod } from "./static-pod.ts";
+export { isStatic, mirrorOf, mirrors, staticPod } from "./static-pod.ts";
 export { resizeRetryMs, terminationFileBytesMax } from "./limits.ts";
 export { fallsBackToLogs, terminationMessage } from "./status/termination-message.ts";
 export { cadvisorMetrics, type ContainerDetails, type PodDetails } from "./stats/cadvisor-metrics.ts";

@@ -1,5 +1,5 @@
 // Facts about a pod's spec that planner, status and configuration share.
-import type { Container, ContainerRestartRule, Pod } from "@keelson/api";
+import { type Container, type ContainerRestartRule, isTerminating, type Pod } from "@keelson/api";
 import { fnv32Text } from "@keelson/base";
 import { gracePeriodDefaultSeconds } from "./limits.ts";
 
@@ -65,10 +65,6 @@ export function runsToCompletion(pod: Pod, container: Container): boolean {
 
 /** Helm and Argo CD wait until a pod with one of these annotations has ended. */
 const hookAnnotations = ["helm.sh/hook", "argocd.argoproj.io/hook"];
-
-export function isTerminating(pod: Pod): boolean {
-  return typeof pod.metadata?.deletionTimestamp === "string";
-}
 
 export function isTerminalPhase(phase: string | undefined): boolean {
   return phase === "Succeeded" || phase === "Failed";

@@ -4,16 +4,9 @@
 // The *trigger* is the last run whose exit matched such a rule. The restart has begun once the pod's first container has a
 // run that was created after that exit. All earlier runs are *superseded*, and are presented to the planner like the runs
 // of a lost sandbox, which it already starts again in order and with the usual backoff.
-import type { Container, Pod } from "@keelson/api";
+import { type Container, isTerminating, type Pod } from "@keelson/api";
 import type { PodMemory } from "./memory.ts";
-import {
-  initContainers,
-  isTerminalPhase,
-  isTerminating,
-  mainContainers,
-  matchingRule,
-  restartsAfter,
-} from "./pod-spec.ts";
+import { initContainers, isTerminalPhase, mainContainers, matchingRule, restartsAfter } from "./pod-spec.ts";
 import { currentSandbox, newestContainer, type RuntimeContainer, type RuntimePod } from "./runtime-view.ts";
 
 type Known = { readonly pod: Pod; readonly runtime: RuntimePod; readonly memory: PodMemory };

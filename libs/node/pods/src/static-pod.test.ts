@@ -1,7 +1,8 @@
 // Tests that a manifest becomes a defaulted static pod, and that its mirror pod follows each change.
+import { isMirrorPod } from "@keelson/api";
 import { utf8 } from "@keelson/base";
 import { expect, test } from "vitest";
-import { isMirror, isStatic, mirrorOf, mirrors, staticPod } from "./static-pod.ts";
+import { isStatic, mirrorOf, mirrors, staticPod } from "./static-pod.ts";
 
 const manifest = `\ufeffapiVersion: v1\r
 kind: Pod\r
@@ -15,14 +16,14 @@ test("the pod runs on its node, under its node's name", () => {
   const { pod } = read(manifest) as Extract<ReturnType<typeof read>, { ok: true }>;
   expect(pod.metadata).toMatchObject({ name: "web-node-1", namespace: "default" });
   expect(pod.spec).toMatchObject({ nodeName: "node-1", restartPolicy: "Always" });
-  expect([isStatic(pod), isMirror(pod)]).toEqual([true, false]);
+  expect([isStatic(pod), isMirrorPod(pod)]).toEqual([true, false]);
 });
 
 test("its mirror shows it until the file changes", () => {
   const [one, two] = [read(manifest), read(manifest.replace("nginx:1", "nginx:2"))];
   if (!one.ok || !two.ok) return expect.unreachable("both are pods");
   const mirror = mirrorOf(one.pod, { name: "node-1", uid: "n" });
-  expect([isMirror(mirror), isStatic(mirror)]).toEqual([true, false]);
+  expect([isMirrorPod(mirror), isStatic(mirror)]).toEqual([true, false]);
   expect([mirrors(mirror, one.pod), mirrors(mirror, two.pod)]).toEqual([true, false]);
   expect(mirror.metadata?.ownerReferences).toMatchObject([{ kind: "Node", name: "node-1" }]);
 });

@@ -4,6 +4,7 @@ import {
   builtinKinds,
   decodeBody,
   formatTime,
+  isMirrorPod,
   mirrorAnnotation,
   type Pod,
   referencedResource,
@@ -70,12 +71,7 @@ export function staticPod({ manifest, path, nodeName, nowMs }: StaticPodInput): 
 
 /** Whether the pod comes from a local manifest. */
 export function isStatic(pod: Pod): boolean {
-  return pod.metadata?.annotations?.[sourceAnnotation] === "file" && !isMirror(pod);
-}
-
-/** Whether the pod is the API's mirror of a static pod. */
-export function isMirror(pod: Pod): boolean {
-  return pod.metadata?.annotations?.[mirrorAnnotation] !== undefined;
+  return pod.metadata?.annotations?.[sourceAnnotation] === "file" && !isMirrorPod(pod);
 }
 
 /** Whether the mirror pod matches the current version of the static pod. */

@@ -1,4 +1,4 @@
-// Double-ended queue on a ring buffer: O(1) at both ends, where Array.shift is O(n).
+// A queue on a ring buffer: O(1) to add and to take, where Array.shift is O(n).
 import { must } from "./assert.ts";
 
 export class Deque<T> {
@@ -16,28 +16,12 @@ export class Deque<T> {
     this.#size++;
   }
 
-  pushFront(item: T): void {
-    if (this.#size === this.#ring.length) this.#grow();
-    this.#head = (this.#head - 1) & (this.#ring.length - 1);
-    this.#ring[this.#head] = item;
-    this.#size++;
-  }
-
   popFront(): T | undefined {
     if (this.#size === 0) return undefined;
     const item = this.#ring[this.#head];
     this.#ring[this.#head] = undefined;
     this.#head = (this.#head + 1) & (this.#ring.length - 1);
     this.#size--;
-    return item;
-  }
-
-  popBack(): T | undefined {
-    if (this.#size === 0) return undefined;
-    this.#size--;
-    const at = (this.#head + this.#size) & (this.#ring.length - 1);
-    const item = this.#ring[at];
-    this.#ring[at] = undefined;
     return item;
   }
 

@@ -28,3 +28,9 @@ export class AppError extends Error {
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);
 }
+
+/** The message of an AppError. Any other error is a bug, and is thrown again. */
+export function messageOfAppError(error: unknown): string {
+  if (error instanceof AppError) return error.message;
+  throw error;
+}

@@ -29,6 +29,7 @@ export {
   subjectOfRequest,
 } from "./certificate-subject.ts";
 export { closest, mistypedName } from "./closest.ts";
+export { counted } from "./counted.ts";
 export { accelerateCrc32c, crc32c } from "./crc32c.ts";
 export { Deque } from "./deque.ts";
 export { type DerElement, derElements, membersOf, oidOf, sequenceIn, tags } from "./der.ts";
@@ -36,7 +37,7 @@ export { InFlightMap } from "./in-flight-map.ts";
 export { isDockerLogRecord, toCriLogRecord } from "./docker-log.ts";
 export { documentText, lossyDocumentText } from "./document-text.ts";
 export { formatDuration, parseDuration } from "./duration.ts";
-export { AppError, messageOf } from "./errors.ts";
+export { AppError, messageOf, messageOfAppError } from "./errors.ts";
 export { fnv32, fnv32Offset, fnv32Step, fnv32Text, fnv64 } from "./fnv.ts";
 export { fitsHeader, fromHeaderValue, headerTexts, toHeaderValue } from "./http-header.ts";
 export type { IpFamily } from "./ip.ts";
@@ -56,4 +57,5 @@ export { checkOptions, type OptionRules } from "./option-checker.ts";
 export { joinPaths } from "./join-paths.ts";
 export { scanTar } from "./tar-reader.ts";
 export { fitsTarHeader, sizeOf, tar, type TarEntry } from "./tar-writer.ts";
+export { isRecord, jsonFields, tryDecodePercent, tryParseJson } from "./try-parse.ts";
 export { withoutLogin } from "./url-login.ts";

@@ -29,21 +29,21 @@ export interface SpanOptions {
 export interface Counter {
   add(value: number, labels?: Readonly<Record<string, string>>): void;
   /** `add` for one series, which is looked up once instead of at each call. */
-  bind?(labels: Readonly<Record<string, string>>): (value: number) => void;
+  bind(labels: Readonly<Record<string, string>>): (value: number) => void;
 }
 
 export interface Gauge {
   set(value: number, labels?: Readonly<Record<string, string>>): void;
   /** Removes every series. For a gauge about objects that can be deleted, which `onCollect` then sets again. */
-  clear?(): void;
+  clear(): void;
 }
 
 export interface Histogram {
   record(value: number, labels?: Readonly<Record<string, string>>): void;
   /** `record` for one series, which is looked up once instead of at each call. */
-  bind?(labels: Readonly<Record<string, string>>): (value: number) => void;
+  bind(labels: Readonly<Record<string, string>>): (value: number) => void;
   /** Exposes a series with no observations, so that a rate covers its first one. */
-  declare?(labels?: Readonly<Record<string, string>>): void;
+  declare(labels?: Readonly<Record<string, string>>): void;
 }
 
 export interface Metrics {
@@ -54,7 +54,7 @@ export interface Metrics {
   /** Runs before each exposition, to set gauges that are read rather than kept, until the returned function is called. */
   onCollect(callback: () => void): () => void;
   /** Removes the series of every metric that have all these labels. What `bind` returned for them has no effect any more. */
-  remove?(labels: Readonly<Record<string, string>>): void;
+  remove(labels: Readonly<Record<string, string>>): void;
   /** Prometheus text format 0.0.4. */
   expose(): string;
 }

@@ -1,7 +1,16 @@
 // No-op telemetry for tests and simulations.
 import type { Telemetry } from "@keelson/ports";
 
-const instrument = { add: () => undefined, set: () => undefined, record: () => undefined };
+const nothing = (): void => undefined;
+
+const instrument = {
+  add: nothing,
+  set: nothing,
+  record: nothing,
+  clear: nothing,
+  declare: nothing,
+  bind: () => nothing,
+};
 
 const logger: Telemetry["logger"] = { log: () => undefined, with: () => logger };
 
@@ -12,6 +21,7 @@ export const silentTelemetry: Telemetry = {
     gauge: () => instrument,
     histogram: () => instrument,
     onCollect: () => () => undefined,
+    remove: nothing,
     expose: () => "",
   },
   span: () => ({ traceparent: "", set: () => undefined, event: () => undefined, end: () => undefined }),

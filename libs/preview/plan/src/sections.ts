@@ -1,8 +1,9 @@
 // A report in words, the worst first. The terminal and the dashboard show the same verdict and sections.
+import { counted } from "@keelson/base";
 import { type Grade, gradeTitles, isHarm, worstGrade } from "./grades.ts";
 import { verdictCharsMax } from "./limits.ts";
 import type { Caveat, ChangedField, Consequence, ObjectRef, Report } from "./report.ts";
-import { counted, nameOf, podText, volumeText } from "./wording.ts";
+import { nameOf, podText, volumeText } from "./wording.ts";
 
 export { nameOf } from "./wording.ts";
 

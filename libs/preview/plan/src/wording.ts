@@ -1,4 +1,5 @@
 // Phrases that the report's sentences share. The browser loads this file too.
+import { counted } from "@keelson/base";
 import { namesMax } from "./limits.ts";
 import type { Consequence, ObjectRef, Outage, PodChange, VolumeLoss } from "./report.ts";
 
@@ -11,10 +12,6 @@ export function nameOf({ kind, namespace, name }: ObjectRef): string {
 export function consequenceName({ reason, object }: Pick<Consequence, "reason" | "object">): string {
   if (object === undefined) return reason;
   return `${reason}:${[object.namespace, object.kind.toLowerCase(), object.name].filter(Boolean).join("/")}`;
-}
-
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 export function listed(names: Iterable<string>): string {

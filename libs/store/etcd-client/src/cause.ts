@@ -1,5 +1,5 @@
 // The cause of a write: who made it and why. It is sent to the store as gRPC metadata and stored with the revision.
-import { strictText, utf8 } from "@keelson/base";
+import { jsonFields, strictText, utf8 } from "@keelson/base";
 import type { TraceParent } from "@keelson/ports";
 
 /** Absent fields are left out of the stored JSON. */
@@ -73,10 +73,6 @@ export function encodeCause(cause: WriteCause): string {
 export function traceOfCause(cause: Uint8Array | undefined): TraceParent | undefined {
   const json = cause === undefined ? undefined : strictText(cause);
   if (json === undefined) return undefined;
-  try {
-    const { trace } = (JSON.parse(json) ?? {}) as { readonly trace?: unknown };
-    return typeof trace === "string" ? trace : undefined;
-  } catch {
-    return undefined; // JSON.parse throws only SyntaxError
-  }
+  const { trace } = jsonFields(json);
+  return typeof trace === "string" ? trace : undefined;
 }

@@ -7,7 +7,7 @@ export function measureProblems(metrics: Metrics, read: () => readonly string[])
     "1 for each problem that this process has with the event log.",
   );
   metrics.onCollect(() => {
-    gauge.clear?.();
+    gauge.clear();
     for (const message of read()) gauge.set(1, { message });
   });
 }

@@ -14,7 +14,7 @@ export function peerByteCounters(metrics: Metrics): { readonly sent: Counter; re
 /** Adds to a peer's series of one of those counters, which is looked up once instead of for each frame. */
 export function peerSeries(counter: Counter, label: "To" | "From", peer: MemberId): (bytes: number) => void {
   const labels = { [label]: peerLabel(peer) };
-  return counter.bind?.(labels) ?? ((bytes) => counter.add(bytes, labels));
+  return counter.bind(labels);
 }
 
 /** Hex, as etcd labels its metrics. */

@@ -91,7 +91,7 @@ export class WalWriter {
       "Time to write and sync one WAL batch.",
       [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5],
     );
-    this.#syncSeconds.declare?.();
+    this.#syncSeconds.declare();
   }
 
   /** How long the current batch has been in progress; 0 when idle. */

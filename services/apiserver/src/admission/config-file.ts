@@ -1,8 +1,8 @@
 // --admission-control-config-file. It configures PodSecurity, and the manifests of webhooks and policies. A configuration of
 // another plugin is an error, since its restrictions would not apply.
 import { type SecurityPolicies, securityPoliciesOf } from "@keelson/admission";
-import { type ConfigFields, type ConfigKind, type ConfigResult, readConfigFile } from "@keelson/api";
-import { AppError } from "@keelson/base";
+import { type ConfigFields, type ConfigKind, readConfigFile } from "@keelson/api";
+import { validConfig } from "../valid-config.ts";
 import { manifestKinds, type ManifestPlugin } from "./manifest-files.ts";
 
 export type PodSecurityConfig = {
@@ -43,7 +43,7 @@ export function readAdmissionFile(path: string, readFile: (path: string) => stri
     }
     if (file === "") return undefined;
     const resolved = file.startsWith("/") ? file : path.replace(/[^/]*$/, () => file);
-    return valueOf(resolved, readConfigFile(readFile(resolved), expected, read));
+    return validConfig(resolved, readConfigFile(readFile(resolved), expected, read));
   };
   const readPlugins = (fields: ConfigFields): AdmissionFile => {
     let podSecurity: PodSecurityConfig | undefined;
@@ -65,7 +65,7 @@ export function readAdmissionFile(path: string, readFile: (path: string) => stri
     }
     return { podSecurity, manifestDirectories };
   };
-  return valueOf(path, readConfigFile(readFile(path), outer, readPlugins));
+  return validConfig(path, readConfigFile(readFile(path), outer, readPlugins));
 }
 
 function isManifestPlugin(name: string): name is ManifestPlugin {
@@ -97,9 +97,4 @@ function podSecurityOf(fields: ConfigFields): PodSecurityConfig {
       namespaces: texts("namespaces"),
     },
   };
-}
-
-function valueOf<T>(path: string, result: ConfigResult<T>): T {
-  if (!result.ok) throw new AppError("file.invalid", `${path}: ${result.problems.join("; ")}`);
-  return result.value;
 }

@@ -6,8 +6,8 @@ import {
   compareQuantity,
   forbidden,
   type PersistentVolumeClaim,
-  qualifiedResource,
   quantityOf,
+  resourceId,
 } from "@keelson/api";
 import { withMeta } from "@keelson/rest";
 import type { Lookup } from "../storage/lookup.ts";
@@ -22,7 +22,7 @@ const protections: Readonly<Record<string, string>> = {
 export const storageProtection: AdmissionPlugin = {
   name: "StorageObjectInUseProtection",
   mutate: (request) => {
-    const finalizer = protections[qualifiedResource(request.kind)];
+    const finalizer = protections[resourceId(request.kind)];
     if (request.operation !== "CREATE" || finalizer === undefined || request.subresource !== "")
       return unchanged(request);
     const finalizers = request.object.metadata.finalizers ?? [];

@@ -42,7 +42,7 @@ export async function runAggregationController(parts: AggregationControllerParts
   );
   const unavailable = metrics.gauge("aggregator_unavailable_apiservice", "1 if the APIService is unavailable.");
   const forget = metrics.onCollect(() => {
-    unavailable.clear?.();
+    unavailable.clear();
     for (const [name, { isAvailable }] of known) unavailable.set(Number(!isAvailable), { name });
   });
   scope.onStop(forget);

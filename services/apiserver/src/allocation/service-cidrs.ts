@@ -5,6 +5,7 @@ import {
   type FailureStatus,
   formatCidr,
   internalError,
+  isTerminating,
   jsonEqual,
   type KubeObject,
   parseCidr,
@@ -59,8 +60,4 @@ function isAmong(range: CidrRange, ranges: readonly CidrRange[]): boolean {
 
 function rangesOf(cidr: KubeObject): CidrRange[] {
   return stringsAt(cidr, "spec", "cidrs").flatMap((text) => parseCidr(text) ?? []);
-}
-
-function isTerminating({ metadata }: KubeObject): boolean {
-  return metadata.deletionTimestamp !== undefined;
 }

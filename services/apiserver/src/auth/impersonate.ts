@@ -2,7 +2,7 @@
 // (KEP-5284) needs two permissions instead: `impersonate:MODE` on the identity, and `impersonate-on:MODE:VERB` on the request.
 import { badRequest, dnsSubdomainProblems, domainPrefixedPathProblems, forbidden } from "@keelson/api";
 import { type Attributes, forbiddenMessage, resourceAttributes, type UserInfo } from "@keelson/rest";
-import { headerTexts } from "@keelson/base";
+import { headerTexts, tryDecodePercent } from "@keelson/base";
 import type { HttpRequest } from "@keelson/ports";
 import type { Outcome } from "../outcome.ts";
 import type { Authorizer } from "./authorizer.ts";
@@ -139,9 +139,5 @@ function extraOf(sent: RequestHeaders): Record<string, readonly string[]> {
 }
 
 function decodeKey(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text; // keep a malformed escape as it is
-  }
+  return tryDecodePercent(text) ?? text;
 }

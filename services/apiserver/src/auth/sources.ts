@@ -1,8 +1,8 @@
 // Builds the token authenticators and authorizers from flags and configuration files. Throws AppError `file.invalid`
 // for an invalid file.
 import { AppError } from "@keelson/base";
-import type { ConfigResult } from "@keelson/api";
 import { accessWebhookTimeoutMs } from "../limits.ts";
+import { validConfig } from "../valid-config.ts";
 import type { ApiserverWorld } from "../world.ts";
 import { type AuthorizationMode, type AuthorizerStep, readAuthorizationFile } from "./authorization-config.ts";
 import type { AuthConfig } from "./flags.ts";
@@ -32,7 +32,7 @@ export function tokenSources(
   const file =
     auth.authenticationFile === undefined
       ? undefined
-      : used(auth.authenticationFile, readAuthenticationFile(readFile(auth.authenticationFile)));
+      : validConfig(auth.authenticationFile, readAuthenticationFile(readFile(auth.authenticationFile)));
   const issuers = [...(file?.issuers ?? []), ...(auth.oidc === undefined ? [] : [issuerOfFlags(auth.oidc, readFile)])];
   for (const { url, network } of issuers) {
     if (network !== undefined && world.egressNetworks?.includes(network) !== true)
@@ -58,7 +58,7 @@ export function authorizerSteps(
   config: { readonly auth: AuthConfig; readonly authorizationModes: readonly AuthorizationMode[] },
 ): readonly AuthorizerStep[] {
   const { authorizationFile: path, accessWebhook } = config.auth;
-  if (path !== undefined && files !== undefined) return used(path, readAuthorizationFile(files.readFile(path)));
+  if (path !== undefined && files !== undefined) return validConfig(path, readAuthorizationFile(files.readFile(path)));
   return config.authorizationModes.flatMap((mode): AuthorizerStep[] => {
     if (mode !== "Webhook") return [{ mode }];
     if (accessWebhook === undefined) return [];
@@ -71,9 +71,4 @@ export function authorizerSteps(
     };
     return [{ mode, webhook }];
   });
-}
-
-function used<T>(path: string, result: ConfigResult<T>): T {
-  if (result.ok) return result.value;
-  throw new AppError("file.invalid", `${path}: ${result.problems.join("; ")}`);
 }

@@ -8,7 +8,7 @@ import {
   type Kind,
   type KindTable,
   type KubeObject,
-  qualifiedResource,
+  resourceId,
 } from "@keelson/api";
 import { customKinds, customResourceDefinitionStrategy } from "@keelson/crd";
 import type { CachedObject } from "../cache/cached-object.ts";
@@ -27,7 +27,7 @@ const definitionKinds = builtinKinds.all
 /** The kinds served without any CRD. */
 export const ownKinds: KindTable = builtinKinds.with([...metricsKinds, ...policyKinds, ...definitionKinds]);
 
-const ownResources: ReadonlySet<string> = new Set(ownKinds.all.map(qualifiedResource));
+const ownResources: ReadonlySet<string> = new Set(ownKinds.all.map(resourceId));
 
 /** The kinds of one CRD, reused while the CRD is unchanged. */
 type Served = {
@@ -89,7 +89,7 @@ function readDefinition(object: KubeObject): CustomResourceDefinition | undefine
 
 /** A CRD can never take over a built-in resource. */
 function serve(definition: CustomResourceDefinition): Served {
-  return { definition, kinds: customKinds(definition).filter((kind) => !ownResources.has(qualifiedResource(kind))) };
+  return { definition, kinds: customKinds(definition).filter((kind) => !ownResources.has(resourceId(kind))) };
 }
 
 function isUnchanged(a: CustomResourceDefinition, b: CustomResourceDefinition): boolean {

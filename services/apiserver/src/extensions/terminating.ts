@@ -1,12 +1,5 @@
 // While a CRD is being deleted, its objects can be read, changed and deleted, but no new ones can be created.
-import {
-  type FailureStatus,
-  forbidden,
-  type Kind,
-  pathNotFound,
-  qualifiedResource,
-  tooManyRequests,
-} from "@keelson/api";
+import { type FailureStatus, forbidden, type Kind, pathNotFound, resourceId, tooManyRequests } from "@keelson/api";
 import { definitionsResource } from "../catalog/served-kinds.ts";
 import type { Transaction } from "../storage/transaction.ts";
 
@@ -21,7 +14,7 @@ export function guardDefinition(
   kind: Kind,
   name: string,
 ): Promise<FailureStatus | undefined> {
-  return transaction.guard(`/registry/${definitionsResource}/${qualifiedResource(kind)}`, (definition) => {
+  return transaction.guard(`/registry/${definitionsResource}/${resourceId(kind)}`, (definition) => {
     if (definition === undefined) return pathNotFound();
     const { uid = "", deletionTimestamp } = definition.metadata;
     if (typeof deletionTimestamp === "string")

@@ -1,7 +1,7 @@
 // Counters and latencies of requests, with upstream's names and bounded label sets. A request looks up its series once,
 // by a short key, and then only adds numbers.
 import { type Kind, type KindTable, subresourceOf } from "@keelson/api";
-import type { Histogram, Metrics } from "@keelson/ports";
+import type { Metrics } from "@keelson/ports";
 import type { RequestInfo } from "@keelson/rest";
 
 export type RequestMetrics = {
@@ -68,7 +68,7 @@ export function createRequestMetrics(metrics: Metrics, kinds: () => KindTable): 
     const labels = { verb, group, version, resource, subresource, scope, component: "apiserver" };
     series = {
       labels,
-      latencies: verb === "WATCH" ? [] : latencies.map((one) => bind(one, labels)),
+      latencies: verb === "WATCH" ? [] : latencies.map((one) => one.bind(labels)),
       totals: new Map(),
     };
     known.set(key, series);
@@ -84,7 +84,7 @@ export function createRequestMetrics(metrics: Metrics, kinds: () => KindTable): 
     ["POST", "500"],
   ] as const)
     total.add(0, { verb, ...nonResource, code });
-  const observeExpiry = bind(expiry, {});
+  const observeExpiry = expiry.bind({});
   return {
     certificate: (leftMs) => observeExpiry(leftMs / 1000),
     record: (info, code, elapsedMs, isDryRun = false) => {
@@ -92,7 +92,7 @@ export function createRequestMetrics(metrics: Metrics, kinds: () => KindTable): 
       let add = series.totals.get(code);
       if (add === undefined) {
         const labels = { ...series.labels, code: String(code) };
-        add = total.bind?.(labels) ?? ((value) => total.add(value, labels));
+        add = total.bind(labels);
         series.totals.set(code, add);
       }
       add(1);
@@ -126,7 +126,7 @@ class CustomResourceSeries {
     for (const [key, labels] of this.#resources) {
       if (table.byResource(labels.group, labels.version, labels.resource) !== undefined) continue;
       this.#resources.delete(key);
-      this.#metrics.remove?.(labels);
+      this.#metrics.remove(labels);
     }
   }
 }
@@ -135,8 +135,4 @@ function scopeOf({ isResource, name, namespace, verb }: RequestInfo): string {
   if (!isResource) return "";
   if (name !== "" || verb === "create") return "resource";
   return namespace === "" ? "cluster" : "namespace";
-}
-
-function bind(histogram: Histogram, labels: Labels): Observe {
-  return histogram.bind?.(labels) ?? ((value) => histogram.record(value, labels));
 }

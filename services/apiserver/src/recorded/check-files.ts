@@ -1,6 +1,5 @@
 // Reads the files that an API server's flags name with the server's own readers, but without starting one. Commands use
 // it to learn whether a server would start with a backup's files, or with files that are about to be distributed.
-import type { ConfigResult } from "@keelson/api";
 import { readAuditPolicy } from "@keelson/audit";
 import { AppError } from "@keelson/base";
 import { loadKubeconfig } from "@keelson/control";
@@ -9,6 +8,7 @@ import { readAuthorizationFile } from "../auth/authorization-config.ts";
 import { readAuthenticationFile } from "../auth/tokens/config.ts";
 import { readEgressRoutes } from "../egress/selector.ts";
 import { readEncryptionConfig } from "../encryption/config.ts";
+import { validConfig } from "../valid-config.ts";
 
 export { checkDecryption, type StoredValue, type ValueGroup } from "./check-decryption.ts";
 export { encrypterOf } from "./encrypt-values.ts";
@@ -18,17 +18,17 @@ type ReadFile = (path: string) => string;
 
 const readers: Readonly<Record<string, (path: string, readFile: ReadFile) => unknown>> = {
   "admission-control-config-file": readAdmissionFile,
-  "audit-policy-file": (path, readFile) => valid(path, readAuditPolicy(readFile(path))),
+  "audit-policy-file": (path, readFile) => validConfig(path, readAuditPolicy(readFile(path))),
   "audit-webhook-config-file": loadKubeconfig,
-  "authentication-config": (path, readFile) => valid(path, readAuthenticationFile(readFile(path))),
+  "authentication-config": (path, readFile) => validConfig(path, readAuthenticationFile(readFile(path))),
   "authentication-token-webhook-config-file": loadKubeconfig,
   "authorization-config": (path, readFile) => {
-    for (const step of valid(path, readAuthorizationFile(readFile(path))))
+    for (const step of validConfig(path, readAuthorizationFile(readFile(path))))
       if (step.mode === "Webhook") loadKubeconfig(step.webhook.configFile, readFile);
   },
   "authorization-webhook-config-file": loadKubeconfig,
   "egress-selector-config-file": readEgressRoutes,
-  "encryption-provider-config": (path, readFile) => valid(path, readEncryptionConfig(readFile(path))),
+  "encryption-provider-config": (path, readFile) => validConfig(path, readEncryptionConfig(readFile(path))),
 };
 
 /**
@@ -44,9 +44,4 @@ export function configFileProblem(flag: string, path: string, readFile: ReadFile
     // A YAML error goes on to quote the file, which may hold a key.
     return error.message.split("\n", 1).join("");
   }
-}
-
-function valid<T>(path: string, result: ConfigResult<T>): T {
-  if (result.ok) return result.value;
-  throw new AppError("file.invalid", `${path}: ${result.problems.join("; ")}`);
 }

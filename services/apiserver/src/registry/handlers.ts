@@ -1,5 +1,5 @@
 // The built-in kinds whose verbs or subresources have handlers of their own, by resource.
-import { type Kind, qualifiedResource } from "@keelson/api";
+import { type Kind, resourceId } from "@keelson/api";
 import { metricsHandlers } from "../metrics-api/metrics-api.ts";
 import type { KindHandlers } from "../rest/kind-hooks.ts";
 import { selfSubjectReviewHandlers } from "./authentication/self-subject-review.ts";
@@ -34,5 +34,5 @@ export type HandlersParts = (typeof table)[keyof typeof table] extends KindHandl
 const byResource = new Map<string, KindHandlers<HandlersParts>>(Object.entries(table));
 
 export function handlersOf(kind: Kind): KindHandlers<HandlersParts> | undefined {
-  return kind.custom === undefined ? byResource.get(qualifiedResource(kind)) : undefined;
+  return kind.custom === undefined ? byResource.get(resourceId(kind)) : undefined;
 }

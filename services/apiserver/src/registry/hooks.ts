@@ -1,5 +1,5 @@
 // The hooks of the built-in kinds that have any, by resource.
-import { qualifiedResource } from "@keelson/api";
+import { resourceId } from "@keelson/api";
 import type { Reservations } from "../allocation/reservations.ts";
 import type { ServiceAllocator } from "../allocation/service-allocator.ts";
 import type { HooksOf, KindHooks } from "../rest/kind-hooks.ts";
@@ -42,5 +42,5 @@ export function createHooks(parts: HooksParts): HooksOf {
     ["volumeattachments.storage.k8s.io", returnsDeleted],
     ["volumeattributesclasses.storage.k8s.io", returnsDeleted],
   ]);
-  return (kind) => (kind.custom === undefined ? byResource.get(qualifiedResource(kind)) : undefined) ?? none;
+  return (kind) => (kind.custom === undefined ? byResource.get(resourceId(kind)) : undefined) ?? none;
 }

@@ -1,5 +1,5 @@
 // Everything about one request that handlers pass along.
-import { AppError, strictText } from "@keelson/base";
+import { AppError, strictText, tryDecodePercent } from "@keelson/base";
 import type { WriteCause } from "@keelson/etcd-client";
 import type { HttpRequest, HttpResponse, Span } from "@keelson/ports";
 import type { FailureStatus } from "@keelson/api";
@@ -71,11 +71,7 @@ export function causeOf(context: RequestContext): WriteCause {
 
 /** Returns an empty string for a malformed value: an invalid reason never fails a request. */
 function decodeHeader(text: string): string {
-  try {
-    return decodeURIComponent(text).slice(0, whyLengthMax);
-  } catch {
-    return "";
-  }
+  return tryDecodePercent(text)?.slice(0, whyLengthMax) ?? "";
 }
 
 /** The request as authorizers see it. */

@@ -1,17 +1,9 @@
 // The `/proxy` subresource of pods, Services and nodes: forwards any method and path. Links and redirects in the
 // response are rewritten, so that they work in a browser behind `kubectl proxy`.
-import { AppError, messageOf } from "@keelson/base";
+import { AppError, messageOf, tryDecodePercent } from "@keelson/base";
 import { badRequest, type Kind, type KubeObject, serviceUnavailable } from "@keelson/api";
 import type { HttpClientResponse, HttpHeaders, HttpOrigin, HttpRequest } from "@keelson/ports";
-import {
-  decodeSegment,
-  first,
-  HtmlLinks,
-  type LinkPlace,
-  parseProxyName,
-  proxiedLink,
-  type ProxyName,
-} from "@keelson/rest";
+import { first, HtmlLinks, type LinkPlace, parseProxyName, proxiedLink, type ProxyName } from "@keelson/rest";
 import { proxyResponse, proxyUpgrade, repeatedAmong, withoutHopByHopHeaders } from "@keelson/stream-proxy";
 import { proxyResponseTimeoutMs } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
@@ -83,7 +75,7 @@ const proxyPath = /^(\/+api\/+v1\/+(?:namespaces\/+[^/]+\/+)?(?:pods|services|no
 /** The decoded part of a proxy request's path that is meant for the backend. */
 export function backendPathOf(requestPath: string): string {
   const [, , path = ""] = proxyPath.exec(requestPath) ?? [];
-  return decodeSegment(path) ?? path;
+  return tryDecodePercent(path) ?? path;
 }
 
 function encodedPath(path: string): string {

@@ -229,7 +229,15 @@ function recordResponse(headSent: () => void, isUpgrade: boolean): TestAnswer & 
 export function testWorld(clock: Clock, httpClient?: HttpClient): ApiserverWorld {
   let drawn = 0;
   const span: Span = { traceparent: "", set: () => undefined, event: () => undefined, end: () => undefined };
-  const instrument = { add: () => undefined, set: () => undefined, record: () => undefined };
+  const nothing = (): void => undefined;
+  const instrument = {
+    add: nothing,
+    set: nothing,
+    record: nothing,
+    clear: nothing,
+    declare: nothing,
+    bind: () => nothing,
+  };
   const logger: Telemetry["logger"] = { log: () => undefined, with: () => logger };
   const unused = new Proxy({}, { get: () => () => undefined });
   return {
@@ -249,6 +257,7 @@ export function testWorld(clock: Clock, httpClient?: HttpClient): ApiserverWorld
         gauge: () => instrument,
         histogram: () => instrument,
         onCollect: () => () => undefined,
+        remove: nothing,
         expose: () => "",
       },
       span: () => span,

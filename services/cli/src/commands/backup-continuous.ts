@@ -24,6 +24,7 @@ import { loadSettings, withScheduleStore } from "@keelson/machine";
 import type { RpcChannel } from "@keelson/ports";
 import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
 import { askControl, type ClusterReport, layoutOf } from "@keelson/supervisor";
+import { usageError } from "../arguments.ts";
 import type { Command, CommandContext } from "../command.ts";
 import {
   checkLocation,
@@ -38,7 +39,6 @@ import { asText, timelineLines } from "../render-timelines.ts";
 import { withStore } from "../store-access.ts";
 import { controlPlaneOf, localManifest, type Machine, manifestOf } from "./backup-source.ts";
 import { dataDirFlag } from "./running.ts";
-import { usage } from "./snapshot.ts";
 
 const flags = {
   ...dataDirFlag,
@@ -74,11 +74,11 @@ ${flagsHelp(flags)}`,
   flags,
   run: async (argv, context) => {
     const parsed = parseFlags(flags, { argv });
-    if (!parsed.ok) throw usage(parsed.problems);
+    if (!parsed.ok) throw usageError(...parsed.problems);
     const { values } = parsed;
-    if (parsed.positional.length > 0) throw usage(["specify the location with --to"]);
+    if (parsed.positional.length > 0) throw usageError("specify the location with --to");
     const given = [...parsed.given].filter((name) => name !== "data-dir");
-    if ((values.off || values.run) && given.length > 1) throw usage(["--off and --run take no other flags"]);
+    if ((values.off || values.run) && given.length > 1) throw usageError("--off and --run take no other flags");
     const cluster = clusterIn(resolve(values["data-dir"]));
     if (values.run) await ship(cluster, context);
     else if (values.off) {
@@ -93,7 +93,7 @@ ${flagsHelp(flags)}`,
 function clusterIn(dataDir: string): Cluster {
   const machine = controlPlaneOf(dataDir);
   if (machine === undefined) {
-    if (!existsSync(layoutOf(dataDir).clusterFile)) throw usage([`${dataDir} holds no cluster; see --data-dir`]);
+    if (!existsSync(layoutOf(dataDir).clusterFile)) throw usageError(`${dataDir} holds no cluster; see --data-dir`);
     return {
       dataDir,
       machine,
@@ -185,7 +185,7 @@ function describe({ location, keepMs }: ContinuousSettings, { machine }: Cluster
 async function ship(cluster: Cluster, context: CommandContext): Promise<void> {
   const lines = createInterface(process.stdin)[Symbol.asyncIterator]();
   const first = await lines.next();
-  if (first.done === true) throw usage(["--run is for the cluster's own use, and reads its settings from stdin"]);
+  if (first.done === true) throw usageError("--run is for the cluster's own use, and reads its settings from stdin");
   const settings = JSON.parse(first.value) as ContinuousSettings;
   const { machine } = cluster;
   ensureDirectory(settings.location);

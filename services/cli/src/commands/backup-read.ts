@@ -16,12 +16,13 @@ import {
 } from "@keelson/backup";
 import { keyringFileName } from "@keelson/components/encryption";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
+import { usageError } from "../arguments.ts";
 import type { Command } from "../command.ts";
 import { asText, timelineLines } from "../render-timelines.ts";
 import { table } from "../render.ts";
 import { snapshotOfState, withScratchMember } from "../scratch-member.ts";
 import { momentFlags, passphraseOfFlag, withBackup } from "../with-backup.ts";
-import { checkBackup, usage } from "./snapshot.ts";
+import { checkBackup } from "./snapshot.ts";
 
 const listFlags = {
   ...s3Flags,
@@ -43,9 +44,9 @@ ${flagsHelp(listFlags)}`,
   flags: listFlags,
   run: async (argv, context) => {
     const parsed = parseFlags(listFlags, { argv });
-    if (!parsed.ok) throw usage(parsed.problems);
+    if (!parsed.ok) throw usageError(...parsed.problems);
     const [target, ...more] = parsed.positional;
-    if (target === undefined || more.length > 0) throw usage(["specify one directory or s3://BUCKET/PREFIX"]);
+    if (target === undefined || more.length > 0) throw usageError("specify one directory or s3://BUCKET/PREFIX");
     const storage = openStorage(parseLocation(target, parsed.values, context.env));
     const timelines = summarize(await listFiles(storage));
     if (parsed.values.timelines) {
@@ -93,15 +94,16 @@ ${flagsHelp(extractFlags)}`,
   flags: extractFlags,
   run: async (argv, context) => {
     const parsed = parseFlags(extractFlags, { argv });
-    if (!parsed.ok) throw usage(parsed.problems);
+    if (!parsed.ok) throw usageError(...parsed.problems);
     const [source, target, ...more] = parsed.positional;
     if (source === undefined || target === undefined || more.length > 0)
-      throw usage(["specify a backup and the file to write"]);
+      throw usageError("specify a backup and the file to write");
     const file = resolve(target);
     const keyringFile = parsed.values["keyring-to"] === undefined ? undefined : resolve(parsed.values["keyring-to"]);
-    if (keyringFile === file) throw usage(["--keyring-to needs a file of its own"]);
+    if (keyringFile === file) throw usageError("--keyring-to needs a file of its own");
     for (const path of [file, keyringFile ?? []].flat())
-      if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) throw usage([`${path} exists; specify a new file`]);
+      if (lstatSync(path, { throwIfNoEntry: false }) !== undefined)
+        throw usageError(`${path} exists; specify a new file`);
     const values = { ...parsed.values, "skip-history": true };
     const request = { location: source, values, env: context.env, directory: dirname(file) };
     return withBackup(request, async (backup) => {
@@ -109,7 +111,7 @@ ${flagsHelp(extractFlags)}`,
       for (const warning of backup.warnings) context.err(`warning: ${warning}\n`);
       const keyring = backup.manifest?.pki[keyringFileName];
       if (keyringFile !== undefined && keyring === undefined)
-        throw usage([`--keyring-to: ${name} has no generated keys`]);
+        throw usageError(`--keyring-to: ${name} has no generated keys`);
       try {
         if (backup.point !== undefined)
           await withScratchMember(backup, request, (state) =>

@@ -18,6 +18,7 @@ import { AppError, formatDuration, messageOf } from "@keelson/base";
 import { backupEveryMsMin, type RunRecord, type BackupSchedule, withScheduleStore } from "@keelson/machine";
 import { makeRoom, sharedDisk } from "@keelson/machine/backup";
 import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
+import { usageError } from "../arguments.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { keepNote, ownPassphrase } from "../own-passphrase.ts";
 import {
@@ -29,7 +30,6 @@ import {
   withBackupSource,
 } from "./backup-source.ts";
 import { dataDirFlag } from "./running.ts";
-import { usage } from "./snapshot.ts";
 
 const flags = {
   ...dataDirFlag,
@@ -60,17 +60,17 @@ ${flagsHelp(flags)}`,
   flags,
   run: async (argv, context) => {
     const parsed = parseFlags(flags, { argv });
-    if (!parsed.ok) throw usage(parsed.problems);
+    if (!parsed.ok) throw usageError(...parsed.problems);
     const { values } = parsed;
-    if (parsed.positional.length > 0) throw usage(["specify the location with --to"]);
+    if (parsed.positional.length > 0) throw usageError("specify the location with --to");
     const given = [...parsed.given].filter((name) => name !== "data-dir");
     if ((values.off || values.default || values["run-now"]) && given.length > 1)
-      throw usage(["--off, --default and --run-now take no other flags"]);
+      throw usageError("--off, --default and --run-now take no other flags");
     const machine = controlPlaneOf(values["data-dir"]);
     if (machine === undefined)
-      throw usage([
+      throw usageError(
         "a schedule needs a machine set up by keelson init or join; for a local cluster, use keelson backup continuous, or run keelson backup from cron",
-      ]);
+      );
     if (values.off) {
       await withScheduleStore(machine.files, machine.settings.address, (store) => store.write("off"));
       context.out("no backups are scheduled; existing backups are kept\n");
@@ -87,10 +87,10 @@ ${flagsHelp(flags)}`,
 
 async function set(machine: Machine, values: FlagValues<typeof flags>, context: CommandContext): Promise<void> {
   const { files, settings } = machine;
-  if (values.to === undefined) throw usage(["specify the location with --to; a schedule is always set as a whole"]);
-  if (values.every < backupEveryMsMin) throw usage(["--every must be at least 1m, such as 6h"]);
+  if (values.to === undefined) throw usageError("specify the location with --to; a schedule is always set as a whole");
+  if (values.every < backupEveryMsMin) throw usageError("--every must be at least 1m, such as 6h");
   const location = parseLocation(values.to, values, context.env);
-  if (values.plain && values["passphrase-file"] !== undefined) throw usage(["--plain takes no passphrase"]);
+  if (values.plain && values["passphrase-file"] !== undefined) throw usageError("--plain takes no passphrase");
   const given = values.plain ? undefined : readPassphrase(values["passphrase-file"], context.env);
   const own = values.plain || given !== undefined ? undefined : ownPassphrase(files.layout.dataDir);
   const passphrase = given ?? own?.passphrase;
@@ -127,7 +127,7 @@ function show({ files, settings }: Machine): Promise<string> {
 async function runNow({ files, settings }: Machine): Promise<string> {
   // The read is linearizable, so the snapshot from the same member has everything that was committed before it.
   const schedule = await withScheduleStore(files, settings.address, (store) => store.read());
-  if (schedule === undefined) throw usage([noSchedule]);
+  if (schedule === undefined) throw usageError(noSchedule);
   const { location, keep, passphrase, isDefault = false } = schedule;
   ensureDirectory(location);
   return withBackupSource(files.layout.dataDir, async (source) => {

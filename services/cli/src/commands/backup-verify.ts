@@ -11,6 +11,7 @@ import {
 } from "@keelson/backup";
 import { AppError } from "@keelson/base";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
+import { usageError } from "../arguments.ts";
 import type { Command } from "../command.ts";
 import { printable } from "../history/output.ts";
 import { asText, timelineLines } from "../render-timelines.ts";
@@ -25,7 +26,7 @@ import {
   sourceRequestOf,
   withBackup,
 } from "../with-backup.ts";
-import { skipHashCheckFlag, usage } from "./snapshot.ts";
+import { skipHashCheckFlag } from "./snapshot.ts";
 
 const flags = {
   ...backupSourceFlags,
@@ -62,9 +63,9 @@ ${flagsHelp(flags)}`,
   flags,
   run: async (argv, context) => {
     const parsed = parseFlags(flags, { argv });
-    if (!parsed.ok) throw usage(parsed.problems);
+    if (!parsed.ok) throw usageError(...parsed.problems);
     const [location, ...more] = parsed.positional;
-    if (location === undefined || more.length > 0) throw usage(["specify one backup"]);
+    if (location === undefined || more.length > 0) throw usageError("specify one backup");
     const report = await verify({ location, values: parsed.values, env: context.env });
     const isOk = report.problems.length === 0;
     context.out(

@@ -17,6 +17,7 @@ import {
 import { readMeta } from "@keelson/bolt";
 import { isSnapshotBlock, snapshotBlockBytes, snapshotDigestBytes } from "@keelson/etcd";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
+import { usageError } from "../arguments.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { type OutputKind, requireReplaceable } from "../output-file.ts";
 import { keepNote, ownPassphrase } from "../own-passphrase.ts";
@@ -29,7 +30,7 @@ import {
   withBackupSource,
 } from "./backup-source.ts";
 import { dataDirFlag } from "./running.ts";
-import { checkBackup, usage } from "./snapshot.ts";
+import { checkBackup } from "./snapshot.ts";
 
 const flags = {
   ...dataDirFlag,
@@ -64,25 +65,25 @@ ${flagsHelp(flags)}`,
   flags,
   run: async (argv, context) => {
     const parsed = parseFlags(flags, { argv });
-    if (!parsed.ok) throw usage(parsed.problems);
+    if (!parsed.ok) throw usageError(...parsed.problems);
     const { values } = parsed;
     const dataDir = resolve(values["data-dir"]);
     const [target, ...more] = parsed.positional;
     if (values["encrypt-previous-stores"]) {
       const machine = controlPlaneOf(dataDir);
       if (machine === undefined || target !== undefined)
-        throw usage(["--encrypt-previous-stores takes no location, and needs a control plane"]);
+        throw usageError("--encrypt-previous-stores takes no location, and needs a control plane");
       const { encryptPreviousStores } = await import("../previous-store.ts");
       for (const path of await encryptPreviousStores(machine.files)) context.out(`saved ${path}\n`);
       return 0;
     }
     if (target !== undefined && /^[^./\\]+$/.test(target) && !isDirectory(target))
-      throw usage([
+      throw usageError(
         `there is no subcommand ${target}, only ${subcommands}; for a file of that name, write ./${target}`,
-      ]);
+      );
     if (target === undefined || more.length > 0)
-      throw usage(["specify one backup file, directory or s3://BUCKET/PREFIX"]);
-    if (values.plain && values["passphrase-file"] !== undefined) throw usage(["--plain takes no passphrase"]);
+      throw usageError("specify one backup file, directory or s3://BUCKET/PREFIX");
+    if (values.plain && values["passphrase-file"] !== undefined) throw usageError("--plain takes no passphrase");
     const location = parseLocation(target, values, context.env);
     const isFile = location.kind === "local" && !target.endsWith("/") && !isDirectory(location.path);
     if (isFile) requireReplaceable(location.path, backupKind);

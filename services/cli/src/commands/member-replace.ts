@@ -6,6 +6,7 @@ import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import { isReplica } from "@keelson/replication";
 import { replacesMetadata } from "@keelson/service-store/member";
 import { etcdserverpb } from "@keelson/wire";
+import { usageError } from "../arguments.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { callTimeoutMs, connectToMember, hex, type MemberConnection, memberFlags } from "../store-member.ts";
 
@@ -32,10 +33,10 @@ ${flagsHelp(flags)}`,
   flags,
   run: async (argv, context) => {
     const parsed = parseFlags(flags, { argv, env: {} });
-    if (!parsed.ok) throw usage(parsed.problems);
+    if (!parsed.ok) throw usageError(...parsed.problems);
     const [old, urls, ...more] = parsed.positional;
     if (old === undefined || urls === undefined || more.length > 0)
-      throw usage(["specify the old member and the new peer URL"]);
+      throw usageError("specify the old member and the new peer URL");
     const store = await connectToMember(parsed.values);
     try {
       await replace({ ...store, context, timeoutMs: parsed.values.timeout }, old, urls.split(","));
@@ -53,7 +54,9 @@ async function replace(task: Task, old: string, peerURLs: readonly string[]): Pr
   const gone = members.find(({ ID, name }) => hex(ID) === old.padStart(16, "0") || name === old);
   if (gone === undefined) throw new AppError("cli.no-member", `the cluster has no member ${old}`);
   if (isReplica({ id: gone.ID, isLearner: gone.isLearner }))
-    throw usage([`${old} is a replica, and its replacement would vote: remove it, and use keelson store replica add`]);
+    throw usageError(
+      `${old} is a replica, and its replacement would vote: remove it, and use keelson store replica add`,
+    );
   const metadata = { ...task.metadata, ...replacesMetadata(gone.ID) };
   const options = { timeoutMs: callTimeoutMs };
   const here = gone.peerURLs.some((url) => peerURLs.includes(url));
@@ -94,8 +97,4 @@ async function isReplaced({ channel, metadata }: Task, gone: bigint, by: bigint)
 function isTransient({ status }: RpcError): boolean {
   const { failedPrecondition, unavailable, deadlineExceeded } = rpcStatus;
   return status === failedPrecondition || status === unavailable || status === deadlineExceeded;
-}
-
-function usage(problems: readonly string[]): AppError {
-  return new AppError("cli.usage", problems.join("; "));
 }

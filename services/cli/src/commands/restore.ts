@@ -13,13 +13,14 @@ import {
 import { clearCluster, restoreCluster, userEncryptionConfigOf } from "@keelson/local";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import { layoutOf } from "@keelson/supervisor";
+import { usageError } from "../arguments.ts";
 import type { Command } from "../command.ts";
 import { isRunning } from "../is-running.ts";
 import { incomingKeyring, keyringFileFlag, readObjects } from "../restored-keyring.ts";
 import { describePoint, momentFlags, skipHistoryFlag, withBackup } from "../with-backup.ts";
 import { isForMachine, machineRestoreFlags, machineRestoreHelp, restoreOnMachine } from "./machine/restore.ts";
 import { dataDirFlag } from "./running.ts";
-import { ignoreClockFlag, restoreMember, skipHashCheckFlag, usage } from "./snapshot.ts";
+import { ignoreClockFlag, restoreMember, skipHashCheckFlag } from "./snapshot.ts";
 
 const flags = {
   ...dataDirFlag,
@@ -46,10 +47,10 @@ ${machineRestoreHelp}`,
   run: async (argv, context) => {
     if (isForMachine(argv)) return restoreOnMachine(argv, context);
     const parsed = parseFlags(flags, { argv });
-    if (!parsed.ok) throw usage(parsed.problems);
+    if (!parsed.ok) throw usageError(...parsed.problems);
     const { values } = parsed;
     const [location, ...more] = parsed.positional;
-    if (location === undefined || more.length > 0) throw usage(["specify one backup"]);
+    if (location === undefined || more.length > 0) throw usageError("specify one backup");
     const dataDir = resolve(values["data-dir"]);
     const skipHashCheck = values["skip-hash-check"];
     if (await isRunning(dataDir))

@@ -7,6 +7,7 @@ import { askControl, layoutOf, type ProcessAction, processActions, usualDataDir 
 import { clearCluster } from "@keelson/local/up";
 import { machineFiles } from "@keelson/machine";
 import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
+import { usageError } from "../arguments.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { showStatus } from "../show-status.ts";
 
@@ -38,8 +39,8 @@ after keelson up. The data is kept.\n\n${flagsHelp(downFlags)}`,
   flags: downFlags,
   run: async (argv, context) => {
     const parsed = parseFlags(downFlags, { argv });
-    if (!parsed.ok) throw usage(parsed.problems);
-    if (parsed.positional.length > 0) throw usage(["no arguments expected"]);
+    if (!parsed.ok) throw usageError(...parsed.problems);
+    if (parsed.positional.length > 0) throw usageError("no arguments expected");
     const { force } = parsed.values;
     const dataDir = resolve(parsed.values["data-dir"]);
     if (!force && context.interactive)
@@ -67,8 +68,8 @@ If there is no local cluster, it does so using $KUBECONFIG or ~/.kube/config.\n\
   flags: statusFlags,
   run: async (argv, context) => {
     const parsed = parseFlags(statusFlags, { argv });
-    if (!parsed.ok) throw usage(parsed.problems);
-    if (parsed.positional.length > 0) throw usage(["no arguments expected"]);
+    if (!parsed.ok) throw usageError(...parsed.problems);
+    if (parsed.positional.length > 0) throw usageError("no arguments expected");
     const { values, given } = parsed;
     const dataDir = resolve(values["data-dir"]);
     const kubeconfigs = statusKubeconfigs({ ...values, dataDir, given }, context.env);
@@ -90,8 +91,8 @@ export function statusKubeconfigs(
   env: CommandContext["env"],
 ): readonly string[] {
   if (given.has("kubeconfig")) {
-    if (kubeconfig === "") throw usage(["--kubeconfig needs a file"]);
-    if (given.has("data-dir")) throw usage(["--kubeconfig and --data-dir each name a cluster; give one of them"]);
+    if (kubeconfig === "") throw usageError("--kubeconfig needs a file");
+    if (given.has("data-dir")) throw usageError("--kubeconfig and --data-dir each name a cluster; give one of them");
     return [kubeconfig];
   }
   if (!all && (given.has("data-dir") || existsSync(dataDir))) return [];
@@ -99,7 +100,7 @@ export function statusKubeconfigs(
   const machine = machineFiles(resolve(dataDir, "../../.."));
   const admin = machine.kubeconfig("admin");
   if (machine.layout.dataDir === dataDir && existsSync(admin)) return [admin];
-  if (given.has("data-dir")) throw usage([`${dataDir} is not that of a control plane; use --kubeconfig FILE`]);
+  if (given.has("data-dir")) throw usageError(`${dataDir} is not that of a control plane; use --kubeconfig FILE`);
   const named = (env["KUBECONFIG"] ?? "").split(delimiter).filter((path) => path !== "");
   const present = (named.length > 0 ? named : [join(env["HOME"] ?? homedir(), ".kube/config")]).filter((path) =>
     existsSync(path),
@@ -107,9 +108,9 @@ export function statusKubeconfigs(
   // As kubectl does, it skips missing files. Where all are missing, reading the first one names the cause.
   if (present.length > 0 || named.length > 0) return present.length > 0 ? present : named;
   if (all)
-    throw usage([
+    throw usageError(
       "--all needs a control plane or a kubeconfig: copy /etc/kubernetes/admin.conf, and use --kubeconfig FILE",
-    ]);
+    );
   return [];
 }
 
@@ -138,7 +139,7 @@ export const processCommands: readonly Command[] = processActions.map((action) =
       await killLeader(dataDir, names.slice(1), context);
       return 0;
     }
-    if (names.length !== 1) throw usage(["one process name expected"]);
+    if (names.length !== 1) throw usageError("one process name expected");
     await askControl(layoutOf(dataDir).controlSocket, "POST", `/${action}/${names[0]}`);
     return 0;
   },
@@ -146,10 +147,6 @@ export const processCommands: readonly Command[] = processActions.map((action) =
 
 function readDataDir(argv: readonly string[]): { dataDir: string; names: readonly string[] } {
   const parsed = parseFlags(dataDirFlag, { argv });
-  if (!parsed.ok) throw usage(parsed.problems);
+  if (!parsed.ok) throw usageError(...parsed.problems);
   return { dataDir: resolve(parsed.values["data-dir"]), names: parsed.positional };
-}
-
-function usage(problems: readonly string[]): AppError {
-  return new AppError("cli.usage", problems.join("; "));
 }

@@ -18,6 +18,7 @@ import { AppError } from "@keelson/base";
 import { firstIdentity, readBackupStatus, restoreBackup } from "@keelson/service-store/member";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import { parseInitialCluster, recoveryRevisionBump } from "@keelson/service-store";
+import { usageError } from "../arguments.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { claimNewDirectories } from "../new-member-directories.ts";
 import { backupStatusText, type StatusForm, statusForms } from "../snapshot-status.ts";
@@ -42,7 +43,7 @@ export const snapshotStatusCommand: Command = {
   flags: statusFlags,
   run: async (argv, context) => {
     const parsed = parseFlags(statusFlags, { argv, env: {} });
-    if (!parsed.ok) throw usage(parsed.problems);
+    if (!parsed.ok) throw usageError(...parsed.problems);
     const status = await checkBackup(onlyFile(parsed.positional));
     const form = parsed.values["write-out"] as StatusForm;
     context.out(`${parsed.values.json ? JSON.stringify(status) : backupStatusText(status, form)}\n`);
@@ -116,7 +117,7 @@ ${flagsHelp(restoreFlags)}`,
   flags: restoreFlags,
   run: async (argv, context) => {
     const parsed = parseFlags(restoreFlags, { argv, env: {} });
-    if (!parsed.ok) throw usage(parsed.problems);
+    if (!parsed.ok) throw usageError(...parsed.problems);
     const { values } = parsed;
     const problems: string[] = [];
     const advertisePeerUrls = values["initial-advertise-peer-urls"];
@@ -125,7 +126,7 @@ ${flagsHelp(restoreFlags)}`,
     const own = initialCluster.find(({ name }) => name === values.name)?.peerUrls ?? [];
     if ([...own].sort().join() !== [...advertisePeerUrls].sort().join())
       problems.push(`--initial-cluster must name ${values.name} with the URLs of --initial-advertise-peer-urls`);
-    if (problems.length > 0) throw usage(problems);
+    if (problems.length > 0) throw usageError(...problems);
     const dataDir = resolve(values["data-dir"] ?? `${values.name}.etcd`);
     const member: NewMember = {
       dataDir,
@@ -289,10 +290,6 @@ async function requireSnapshot(file: string): Promise<void> {
 
 function onlyFile(positional: readonly string[]): string {
   const [file] = positional;
-  if (file === undefined || positional.length > 1) throw usage(["specify one backup file"]);
+  if (file === undefined || positional.length > 1) throw usageError("specify one backup file");
   return resolve(file);
-}
-
-export function usage(problems: readonly string[]): AppError {
-  return new AppError("cli.usage", problems.join("; "));
 }

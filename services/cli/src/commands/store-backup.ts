@@ -1,6 +1,7 @@
 // `keelson store backup`: the continuous backup of a standalone store, as a process in the foreground.
 import { listFiles, openStorage, storeLogOver } from "@keelson/backup";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
+import { usageError } from "../arguments.ts";
 import type { Command } from "../command.ts";
 import {
   checkLocation,
@@ -10,7 +11,6 @@ import {
   settingsOf,
 } from "../continuous-backup.ts";
 import { parseCredentials, storeTlsFlags, withStore } from "../store-access.ts";
-import { usage } from "./snapshot.ts";
 
 const flags = {
   ...continuousFlags,
@@ -37,12 +37,12 @@ ${flagsHelp(flags)}`,
   flags,
   run: async (argv, context) => {
     const parsed = parseFlags(flags, { argv, env: {} });
-    if (!parsed.ok) throw usage(parsed.problems);
+    if (!parsed.ok) throw usageError(...parsed.problems);
     const { values } = parsed;
-    if (parsed.positional.length > 0) throw usage(["specify the location with --to"]);
+    if (parsed.positional.length > 0) throw usageError("specify the location with --to");
     const settings = settingsOf(values, context.env);
     const user = values.user ?? context.env["ETCDCTL_USER"];
-    if (values.endpoints.length === 0) throw usage(["specify the store with --endpoints"]);
+    if (values.endpoints.length === 0) throw usageError("specify the store with --endpoints");
     const credentials = user === undefined ? undefined : parseCredentials(user);
     await withStore({ ...values, credentials }, async (members, any) => {
       const isTakeover = claimsLocation(values);

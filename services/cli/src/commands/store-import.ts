@@ -15,12 +15,12 @@ import { createNodeTelemetry } from "@keelson/adapters/telemetry";
 import { type FlagSpec, flagsHelp, type FlagValues, LiveTls, parseFlags, usualTls } from "@keelson/process";
 import { type ImportOptions, parseInitialCluster, parseUrls, runImport } from "@keelson/service-store";
 import { firstIdentity, identityFile } from "@keelson/service-store/member";
+import { usageError } from "../arguments.ts";
 import type { Command } from "../command.ts";
 import { checkV2Keys } from "../etcd-v2-keys.ts";
 import { claimNewDirectories } from "../new-member-directories.ts";
 import { connectToStore, parseCredentials, storeTlsFlags } from "../store-access.ts";
 import { exitOnSignal } from "../with-backup.ts";
-import { usage } from "./snapshot.ts";
 import { describeImport } from "./store-import-switch.ts";
 
 const flags = {
@@ -73,10 +73,10 @@ ${flagsHelp(flags)}`,
   flags,
   run: async (argv, context) => {
     const parsed = parseFlags(flags, { argv, env: {} });
-    if (!parsed.ok) throw usage(parsed.problems);
+    if (!parsed.ok) throw usageError(...parsed.problems);
     const { values, positional } = parsed;
     if (positional.length > 0)
-      throw usage([`unexpected argument: ${positional.join(" ")}; name etcd with --endpoints`]);
+      throw usageError(`unexpected argument: ${positional.join(" ")}; name etcd with --endpoints`);
     const member = memberOf(values);
     const user = values.user ?? context.env["ETCDCTL_USER"];
     const etcd = connectToStore({ ...values, credentials: user === undefined ? undefined : parseCredentials(user) });
@@ -110,7 +110,7 @@ function memberOf(values: Values): Omit<ImportOptions, "etcd" | "dataDir" | "onP
   const { "peer-cert-file": certFile, "peer-key-file": keyFile, "peer-trusted-ca-file": caFile } = values;
   if ([certFile, keyFile, caFile].some((file) => (file !== undefined) !== isSecure))
     problems.push("https peer URLs, --peer-cert-file, --peer-key-file and --peer-trusted-ca-file go together");
-  if (problems.length > 0) throw usage(problems);
+  if (problems.length > 0) throw usageError(...problems);
   const peerTls =
     certFile === undefined || keyFile === undefined
       ? undefined

@@ -4,11 +4,11 @@ import { RpcError, rpcStatus } from "@keelson/ports";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import { isReplica } from "@keelson/replication";
 import { type etcdserverpb, storepb } from "@keelson/wire";
+import { usageError } from "../arguments.ts";
 import type { Command } from "../command.ts";
 import { printable } from "../history/output.ts";
 import { lagText, table } from "../render.ts";
 import { callTimeoutMs, connectToMember, hex, type MemberAccess, memberFlags } from "../store-member.ts";
-import { usage } from "./snapshot.ts";
 
 const { Replicas } = storepb;
 
@@ -27,10 +27,10 @@ ${flagsHelp(addFlags)}`,
   flags: addFlags,
   run: async (argv, context) => {
     const parsed = parseFlags(addFlags, { argv, env: {} });
-    if (!parsed.ok) throw usage(parsed.problems);
+    if (!parsed.ok) throw usageError(...parsed.problems);
     const [name = "", urls, ...more] = parsed.positional;
-    if (urls === undefined || more.length > 0) throw usage(["specify the replica's name and its peer URL"]);
-    if (!/^[^\s=,]+$/.test(name)) throw usage(["a name must not be empty, or contain a space, a comma or ="]);
+    if (urls === undefined || more.length > 0) throw usageError("specify the replica's name and its peer URL");
+    if (!/^[^\s=,]+$/.test(name)) throw usageError("a name must not be empty, or contain a space, a comma or =");
     const { member, members } = await addReplica(parsed.values, { name, peerUrls: urls.split(",") });
     const cluster = members.flatMap((one) =>
       one.peerURLs.map((url) => `${one.ID === member?.ID ? name : one.name || hex(one.ID)}=${url}`),
@@ -49,7 +49,7 @@ async function addReplica(
 ): Promise<storepb.AddReplicaResponse> {
   const { channel, members, metadata } = await connectToMember(access);
   try {
-    if (members.some((member) => member.name === name)) throw usage([`the store has a member ${name} already`]);
+    if (members.some((member) => member.name === name)) throw usageError(`the store has a member ${name} already`);
     return await channel.unary(Replicas.Add, { peerUrls }, { metadata, timeoutMs: callTimeoutMs });
   } catch (error) {
     if (!(error instanceof RpcError)) throw error;
@@ -85,8 +85,8 @@ ${flagsHelp(statusFlags)}`,
   flags: statusFlags,
   run: async (argv, context) => {
     const parsed = parseFlags(statusFlags, { argv, env: {} });
-    if (!parsed.ok) throw usage(parsed.problems);
-    if (parsed.positional.length > 0) throw usage([`unexpected argument: ${parsed.positional.join(" ")}`]);
+    if (!parsed.ok) throw usageError(...parsed.problems);
+    if (parsed.positional.length > 0) throw usageError(`unexpected argument: ${parsed.positional.join(" ")}`);
     const { channel, members } = await connectToMember(parsed.values);
     channel.close();
     const replicas = members.filter(({ ID: id, isLearner }) => isReplica({ id, isLearner }));

@@ -1,14 +1,14 @@
 // The course of a drill: check, ask, lock, then kill the leader of each chosen component in turn.
 // Nothing is killed unless the whole control plane is healthy, nothing is killed after a failure or an interrupt, and every way
 // out cleans up. The supervisors restart what is killed, so even a drill that dies leaves no process down.
-import { must } from "@keelson/base";
+import { messageOfAppError, must } from "@keelson/base";
 import type { ClusterProcess, ControlPlaneProcesses, ElectedKind, ProcessSurvey } from "@keelson/machine";
 import type { ChartCall, LedgerVerdict } from "@keelson/operator-chaos";
 import { isSameProcess, leaderAmong, processLabel } from "./control-plane.ts";
 import { findingsShownMax, probeEveryMs, surveyEveryMs } from "./limits.ts";
 import { obstaclesIn } from "./readiness.ts";
 import type { DrillTraffic } from "./traffic.ts";
-import { type Check, expectedMessage, waitFor } from "./wait.ts";
+import { type Check, waitFor } from "./wait.ts";
 
 export type DrillOptions = {
   readonly controlPlane: ControlPlaneProcesses;
@@ -85,7 +85,7 @@ export class Drill {
     try {
       if (await this.#isAllowed()) await this.#runLocked();
     } catch (error) {
-      this.#giveUp(expectedMessage(error));
+      this.#giveUp(messageOfAppError(error));
     }
     const verdict = setbacks.find((one) => this.#problems.some(({ setback }) => setback === one)) ?? "passed";
     return { verdict, problems: this.#problems.map(({ text }) => text), steps: this.#steps, ledger: this.#ledger };
@@ -135,7 +135,10 @@ export class Drill {
     try {
       endHold = await this.#kill(victim);
     } catch (error) {
-      return this.#record("inconclusive", `${step.killed} may or may not have been killed: ${expectedMessage(error)}`);
+      return this.#record(
+        "inconclusive",
+        `${step.killed} may or may not have been killed: ${messageOfAppError(error)}`,
+      );
     }
     this.#steps.push(step);
     say(`killed ${step.killed} (pid ${victim.pid})`);
@@ -162,7 +165,9 @@ export class Drill {
 
     const notWorking = await this.#wait(traffic.probe(component), limit, probeEveryMs);
     const waitedMs = Math.round(performance.now() - killedMs);
-    await endHold?.().catch((error: unknown) => say(`  ${killed} restarts at the timeout: ${expectedMessage(error)}`));
+    await endHold?.().catch((error: unknown) =>
+      say(`  ${killed} restarts at the timeout: ${messageOfAppError(error)}`),
+    );
     if (notWorking !== undefined) return fail(notWorking);
     step.workingAfterMs = waitedMs;
     say(`  ${proofs[component]} after ${step.workingAfterMs} ms`);
@@ -218,7 +223,7 @@ export class Drill {
     try {
       this.#ledger = await this.#options.traffic.judge();
     } catch (error) {
-      this.#record("inconclusive", `the writes were not compared with the history: ${expectedMessage(error)}`);
+      this.#record("inconclusive", `the writes were not compared with the history: ${messageOfAppError(error)}`);
       return;
     }
     const { findings } = this.#ledger;

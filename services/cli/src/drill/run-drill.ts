@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
 import { createNodeClock, productVersion } from "@keelson/adapters/node";
-import { AppError, messageOf } from "@keelson/base";
+import { AppError, messageOf, messageOfAppError } from "@keelson/base";
 import { ApiTransport } from "@keelson/control";
 import type { ElectedKind } from "@keelson/machine";
 import type { CommandContext } from "../command.ts";
@@ -17,7 +17,6 @@ import { drillPage } from "./drill-page.ts";
 import { apiTimeoutMs, housekeepingMsMin } from "./limits.ts";
 import { ClusterTraffic } from "./traffic.ts";
 import type { UrlCaller } from "./url-caller.ts";
-import { expectedMessage } from "./wait.ts";
 
 export type DrillRequest = {
   readonly dataDir: string;
@@ -50,7 +49,7 @@ export async function runDrill(request: DrillRequest, context: CommandContext): 
   // This fails before anything is killed, and leaves no report of an earlier drill to be taken for this one's.
   if (file !== undefined) writePage(file, "");
   const { report, kills, calls } = await drillCluster(request, context).catch((error: unknown): Outcome => ({
-    report: { verdict: "refused", problems: [expectedMessage(error)], steps: [] },
+    report: { verdict: "refused", problems: [messageOfAppError(error)], steps: [] },
     kills: [],
     calls: [],
   }));

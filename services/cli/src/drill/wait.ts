@@ -1,6 +1,6 @@
 // The one way in which a drill waits: it ends at its limit or at an interrupt, even while a call hangs.
 import { setTimeout as sleep } from "node:timers/promises";
-import { AppError } from "@keelson/base";
+import { messageOfAppError } from "@keelson/base";
 
 /** Resolves with what is still missing, or with undefined when nothing is. An AppError counts as its message. */
 export type Check = () => Promise<string | undefined>;
@@ -16,7 +16,7 @@ export async function waitFor(
   signal.addEventListener("abort", onAbort);
   try {
     while (!signal.aborted) {
-      const found = await Promise.race([check().catch(expectedMessage), aborted.promise]);
+      const found = await Promise.race([check().catch(messageOfAppError), aborted.promise]);
       if (found === undefined) return undefined;
       missing = found;
       await sleep(everyMs);
@@ -25,10 +25,4 @@ export async function waitFor(
   } finally {
     signal.removeEventListener("abort", onAbort);
   }
-}
-
-/** Returns the message of an AppError. Any other error is a bug, and is thrown again. */
-export function expectedMessage(error: unknown): string {
-  if (error instanceof AppError) return error.message;
-  throw error;
 }

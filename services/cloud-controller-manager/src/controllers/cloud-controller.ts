@@ -1,6 +1,6 @@
 // What the cloud controllers share: how they run, write and record Events. Their steps call the cloud, so they cannot
 // be pure plans like those of the controller manager. A call that hangs costs its key a retry.
-import { apiVersionOf, keyOf, type ObjectKey, type ObjectLike, type ResourceType } from "@keelson/api";
+import { formatApiVersion, keyOf, type ObjectKey, type ObjectLike, type ResourceType } from "@keelson/api";
 import { AppError, type Prng } from "@keelson/base";
 import { type ApiOutcome, type LeaderTools, type Reconciler, runReconciler } from "@keelson/control";
 import type { Clock, Scope, Telemetry } from "@keelson/ports";
@@ -67,7 +67,7 @@ export function recorderOf({ recorder }: CloudWorld, resource: ResourceType, com
   return (object, type, reason, message) => {
     if (object === undefined) return;
     const { namespace, name = "", uid } = object.metadata ?? {};
-    const subject = { apiVersion: apiVersionOf(resource), kind: resource.kind, namespace, name, uid };
+    const subject = { apiVersion: formatApiVersion(resource), kind: resource.kind, namespace, name, uid };
     recorder.record({ subject, type, reason, message }, component);
   };
 }

@@ -1,8 +1,8 @@
 // Simulates a fleet's pods: one write makes a pod Running, others report exits and restarts, and deleted pods are
 // removed immediately. Level-triggered: each action follows from the pod's state in the API.
-import { changed, parseTime, resources, type Change, type Pod, type PodStatus } from "@keelson/api";
+import { type Change, changed, isTerminating, parseTime, type Pod, type PodStatus, resources } from "@keelson/api";
 import type { EventRecorder, Informer } from "@keelson/control";
-import { isTerminalPhase, isTerminating } from "@keelson/pods";
+import { isTerminalPhase } from "@keelson/pods";
 import type { Scope } from "@keelson/ports";
 import { podWakeMsMax, podWritesMax } from "../limits.ts";
 import { type FleetNode, hostIp } from "./fleet-nodes.ts";

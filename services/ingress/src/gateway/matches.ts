@@ -1,6 +1,7 @@
 // Compiles the matches of HTTPRoutes and GRPCRoutes to predicates, each with its precedence. Regular expressions are
 // RE2, which runs in linear time, and must match the whole value.
 import { RE2JS } from "re2js";
+import { tryDecodePercent } from "@keelson/base";
 import type { CheckedRequest } from "../request-proxy.ts";
 import { normalizePath } from "../routes/paths.ts";
 import { type MatchSpec, otherFields, type RouteKindName, type ValueMatch } from "./api.ts";
@@ -116,9 +117,5 @@ function parameterOf(query: string, name: string): string | undefined {
 }
 
 function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text.replaceAll("+", " "));
-  } catch {
-    return text; // a broken escape stands for itself
-  }
+  return tryDecodePercent(text.replaceAll("+", " ")) ?? text; // a broken escape stands for itself
 }

@@ -2,10 +2,9 @@
 // and permissions are checked with TokenReview and SubjectAccessReview, whose results are cached briefly. Resource
 // names are upstream's.
 import { resources, type ResourceType, type SubjectAccessReview, type TokenReview } from "@keelson/api";
-import { AppError } from "@keelson/base";
+import { AppError, tryDecodePercent } from "@keelson/base";
 import type { Clock, HttpRequest } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
-import { decodeSegment } from "@keelson/rest";
 import { accessAllowedTtlMs, accessCacheMax, accessDeniedTtlMs } from "../limits.ts";
 
 export type AccessWorld = {
@@ -57,7 +56,7 @@ export class KubeletAccess {
       return { kind: "allowed" };
     const verb = verbs[request.method] ?? "get";
     const [, first = ""] = request.path.split("/");
-    const allowing = subresources.get(decodeSegment(first) ?? first) ?? ["proxy"];
+    const allowing = subresources.get(tryDecodePercent(first) ?? first) ?? ["proxy"];
     for (const sufficient of allowing) {
       const id = JSON.stringify([user, verb, sufficient]);
       if (await this.#rights.get(id, () => this.#mayUse(user, verb, sufficient))) return { kind: "allowed" };

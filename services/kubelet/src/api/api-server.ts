@@ -1,7 +1,7 @@
 // The kubelet API, with upstream's paths: the logs of containers and of the node, exec, attach, port-forward, checkpoints, pods, stats and health.
 // Everything except health requires authorization.
 import type { Pod } from "@keelson/api";
-import { utf8 } from "@keelson/base";
+import { tryDecodePercent, utf8 } from "@keelson/base";
 import type {
   Clock,
   Disk,
@@ -30,7 +30,7 @@ import {
   type UsageReport,
 } from "@keelson/pods";
 import type { ZPages } from "@keelson/process";
-import { decodeSegment, parseQuery } from "@keelson/rest";
+import { parseQuery } from "@keelson/rest";
 import { streamComponentLog } from "../components/component-logs.ts";
 import type { ComponentPods } from "../components/component-pods.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
@@ -133,7 +133,7 @@ async function route(options: KubeletApiOptions, request: HttpRequest, response:
   const [first = "", ...rest] = request.path
     .split("/")
     .slice(1)
-    .map((part) => decodeSegment(part) ?? part);
+    .map((part) => tryDecodePercent(part) ?? part);
   if (isHealth(request)) return plain(response, "ok");
   const access = await options.access.authorize(request);
   if (access.kind === "unknown") return fail(response, 401, "Unauthorized", "Unauthorized");

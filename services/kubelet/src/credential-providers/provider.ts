@@ -1,6 +1,6 @@
 // One image credential provider: runs its program (credentialprovider.kubelet.k8s.io), and caches what it answers.
 import { isJsonObject, type JsonObject } from "@keelson/api";
-import { AppError, parseDuration } from "@keelson/base";
+import { AppError, parseDuration, tryParseJson } from "@keelson/base";
 import type { RegistryCredential } from "@keelson/pods";
 import type { Clock, Programs } from "@keelson/ports";
 import { credentialProviders as limits } from "../limits.ts";
@@ -78,7 +78,7 @@ export class Provider {
       timeoutMs: limits.timeoutMs,
     });
     if (code !== 0) throw failure(`exit code ${code}: ${stderr.trim().slice(-limits.errorLengthMax)}`);
-    const response = jsonIn(stdout);
+    const response = tryParseJson(stdout);
     if (
       !isJsonObject(response) ||
       response["kind"] !== "CredentialProviderResponse" ||
@@ -106,14 +106,6 @@ function credentialsIn(auth: unknown): Credentials {
     return [pattern, { username, password, identityToken: "" }] as const;
   });
   return new Map(entries);
-}
-
-function jsonIn(output: string): unknown {
-  try {
-    return JSON.parse(output);
-  } catch {
-    return undefined; // the parser's message would quote the output
-  }
 }
 
 function failure(why: string): AppError {

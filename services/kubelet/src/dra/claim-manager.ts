@@ -9,7 +9,7 @@ import {
   type ResourceResourceClaim as ResourceClaim,
   resources,
 } from "@keelson/api";
-import { AppError, text } from "@keelson/base";
+import { AppError, text, tryParseJson } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import type { Clock, FileTree, Logger, Scope } from "@keelson/ports";
 import type { dra, podresources } from "@keelson/wire/external";
@@ -250,11 +250,7 @@ function claimsOfContainer(
 
 /** Undefined for a file that a power failure cut short. */
 function parseRecord(bytes: Uint8Array): ClaimRecord | undefined {
-  try {
-    return JSON.parse(text(bytes)) as ClaimRecord;
-  } catch {
-    return undefined;
-  }
+  return tryParseJson(text(bytes)) as ClaimRecord | undefined;
 }
 
 function newEntry(record: ClaimRecord | undefined): Entry {

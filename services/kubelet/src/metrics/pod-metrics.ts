@@ -34,7 +34,7 @@ export class PodMetrics {
     );
     const pending = metrics.gauge("kubelet_pod_pending_resizes", "Resizes that the node has not granted.");
     metrics.onCollect(() => {
-      pending.clear?.();
+      pending.clear();
       for (const [reason, all] of Map.groupBy(this.#pending.values(), (one) => one.reason))
         for (const [bucket, { length }] of Map.groupBy(all, (one) => one.bucket))
           pending.set(length, { reason: reason.toLowerCase(), priority_bucket: bucket });

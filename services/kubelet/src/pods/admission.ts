@@ -1,7 +1,7 @@
 // Kubelet admission. A pod with spec.nodeName bypasses the scheduler, so the kubelet checks resources, host ports and
 // node affinity itself. Pods that are already running are not checked again. Messages and reasons are upstream's.
-import { resources, type Node, type Pod } from "@keelson/api";
-import { isClaimedResource, isTerminalPhase, isTerminating, type Verdict } from "@keelson/pods";
+import { isTerminating, type Node, type Pod, resources } from "@keelson/api";
+import { isClaimedResource, isTerminalPhase, type Verdict } from "@keelson/pods";
 import { matchesNodeAffinity, NodeState, podInfo, type PodInfo } from "@keelson/scheduling";
 import type { ApiClient } from "@keelson/control";
 import type { Scope } from "@keelson/ports";

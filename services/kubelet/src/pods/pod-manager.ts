@@ -1,17 +1,17 @@
 // Manages the node's pod workers: routes API and runtime changes to each pod's worker, and starts workers to clean up
 // pods that exist only in the runtime.
-import { type Change, changed, keyOf, mirrorAnnotation, type Node, type Pod } from "@keelson/api";
-import { messageOf } from "@keelson/base";
 import {
-  activeContainers,
-  isComponentPod,
-  isMirror,
-  isStatic,
-  isTerminalPhase,
+  type Change,
+  changed,
+  isMirrorPod,
   isTerminating,
-  mirrors,
-  type Verdict,
-} from "@keelson/pods";
+  keyOf,
+  mirrorAnnotation,
+  type Node,
+  type Pod,
+} from "@keelson/api";
+import { messageOf } from "@keelson/base";
+import { activeContainers, isComponentPod, isStatic, isTerminalPhase, mirrors, type Verdict } from "@keelson/pods";
 import type { Informer } from "@keelson/control";
 import type { Scope } from "@keelson/ports";
 import { orphanedDirectoriesPollMs, predecessorPollMs } from "../limits.ts";
@@ -56,7 +56,7 @@ export class PodManager {
 
   /** The pods to run: those from the API, with static pods in place of their mirror pods. A pending resize does not show. */
   pods(): readonly Pod[] {
-    const pods = [...this.#informer.list().filter((pod) => !isMirror(pod)), ...this.#static.values()];
+    const pods = [...this.#informer.list().filter((pod) => !isMirrorPod(pod)), ...this.#static.values()];
     return pods.map((pod) => this.#workers.get(pod.metadata?.uid ?? "")?.pod ?? pod);
   }
 
@@ -147,7 +147,7 @@ export class PodManager {
 
   #onPod(change: Change<Pod>): void {
     const pod = changed(change);
-    if (isMirror(pod)) return this.#mirrorChanged(pod);
+    if (isMirrorPod(pod)) return this.#mirrorChanged(pod);
     const uid = pod.metadata?.uid ?? "";
     if (change.kind === "updated" && change.previous.metadata?.uid !== uid)
       this.#gone(change.previous.metadata?.uid ?? "");

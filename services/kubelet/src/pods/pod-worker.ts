@@ -1,22 +1,27 @@
 // One pod's worker loop: read the runtime's state, plan, report status, act. It is level-triggered, so spurious
 // wake-ups are harmless. It ends when the pod is gone from both the API and the runtime.
-import { jsonEqual, objectKey, resources, type Pod, type PodStatus } from "@keelson/api";
+import { isTerminating, jsonEqual, objectKey, type Pod, type PodStatus, resources } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
 import {
   activeContainers,
   adoptedProbes,
+  type Allocation,
   currentSandbox,
-  markedFailed,
   graceSeconds,
   isStatic,
   isTerminalPhase,
-  isTerminating,
+  markedFailed,
   newMemory,
+  type NodeFeatures,
   pendingResize,
+  type PendingResize,
   planPod,
   planRemoval,
+  type PodAction,
   podLogDirectory,
+  type PodMemory,
+  type PodPlan,
   podStatus,
   reportedAllocation,
   resizeRetryMs,
@@ -24,16 +29,10 @@ import {
   settled,
   specUpdated,
   timesObserved,
+  type Verdict,
   waitsChangeMs,
   wantedAllocation,
   withAllocation,
-  type Allocation,
-  type NodeFeatures,
-  type PendingResize,
-  type PodAction,
-  type PodMemory,
-  type PodPlan,
-  type Verdict,
 } from "@keelson/pods";
 import { describeFailure } from "../cri/rpc-errors.ts";
 import type { RuntimeCache } from "../cri/runtime-cache.ts";

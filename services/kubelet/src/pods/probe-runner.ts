@@ -1,20 +1,19 @@
 // Runs a pod's probes, with one loop per probe and container for the container's lifetime. Exec probes go through the
 // runtime; the others use the pod's network.
-import type { Container, Probe } from "@keelson/api";
+import { type Container, isTerminating, type Probe } from "@keelson/api";
 import { text } from "@keelson/base";
 import { RpcError, rpcStatus, type Scope } from "@keelson/ports";
 import {
   afterProbe,
   expandReferences,
   initialProbeState,
-  isTerminating,
+  type PodMemory,
   postStartState,
   probed,
-  probesOf,
-  wantsRestart,
-  type PodMemory,
   type ProbeKind,
+  probesOf,
   type RuntimeContainer,
+  wantsRestart,
 } from "@keelson/pods";
 import { describeFailure } from "../cri/rpc-errors.ts";
 import { probeOutputMax } from "../limits.ts";

@@ -1,8 +1,8 @@
 // Keeps one mirror pod in the API for each static pod: creates missing ones, replaces outdated ones and deletes
 // orphaned ones.
-import { keyOf, resources, type Pod } from "@keelson/api";
+import { isMirrorPod, isTerminating, keyOf, type Pod, resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { isMirror, isTerminating, mirrorOf, mirrors } from "@keelson/pods";
+import { mirrorOf, mirrors } from "@keelson/pods";
 import type { Logger } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
 
@@ -16,7 +16,7 @@ export type MirrorPodsOptions = {
 
 /** One sync pass; failures are retried in the next. */
 export async function syncMirrorPods(options: MirrorPodsOptions, pods: readonly Pod[]): Promise<void> {
-  const shown = options.known().filter(isMirror);
+  const shown = options.known().filter(isMirrorPod);
   for (const mirror of shown) {
     const pod = pods.find((item) => keyOf(item) === keyOf(mirror));
     const isRight = pod !== undefined && mirrors(mirror, pod) && !isTerminating(mirror);

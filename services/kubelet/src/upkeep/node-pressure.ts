@@ -1,16 +1,15 @@
 // Node-pressure eviction. Under disk pressure unused images are removed first. Then, as for lack of memory or process
 // IDs, pods are evicted one at a time until the pressure ends. Meanwhile the Node's conditions keep new pods away.
-import { formatQuantity, type Pod } from "@keelson/api";
+import { formatQuantity, isTerminating, type Pod } from "@keelson/api";
 import { messageOf } from "@keelson/base";
 import {
   graceSeconds,
   isTerminalPhase,
-  isTerminating,
-  requested,
-  shortages,
   rankForEviction,
   rankForPidEviction,
+  requested,
   type Shortage,
+  shortages,
   type Thresholds,
   type UsageReport,
   type Verdict,

@@ -1,20 +1,19 @@
 // Evicts pods that use more disk space than their ephemeral-storage limits or an emptyDir's sizeLimit allow. Only pods
 // that have such a limit are measured.
-import { keyOf, type Pod } from "@keelson/api";
+import { isTerminating, keyOf, type Pod } from "@keelson/api";
 import { messageOf } from "@keelson/base";
 import {
   diskEmptyDirs,
   hasStorageLimit,
   initContainers,
   isTerminalPhase,
-  isTerminating,
   mainContainers,
   podDirectory,
   podLogDirectory,
-  storageVerdict,
-  volumeDirectory,
   type StorageUsage,
+  storageVerdict,
   type Verdict,
+  volumeDirectory,
 } from "@keelson/pods";
 import type { Logger, Programs, Scope } from "@keelson/ports";
 import { diskUsageTimeoutMs, pressureEveryMs } from "../limits.ts";

@@ -97,7 +97,7 @@ test("a soft threshold evicts after an unbroken grace period and lets the pod st
   const graces: unknown[] = [];
   let available = 0;
   const pressure = new NodePressure({
-    evictions: { add: () => undefined },
+    evictions: silentTelemetry.metrics.counter("", ""),
     meter: { measure: () => Promise.resolve(reportWith(available)) },
     clock: time,
     logger,
@@ -138,7 +138,7 @@ test("a full disk costs images first, then one pod a round, and the node says so
   let changes = 0;
   const parsed = parseThresholds(["nodefs.available<10%"]);
   const pressure = new NodePressure({
-    evictions: { add: () => undefined },
+    evictions: silentTelemetry.metrics.counter("", ""),
     meter: { measure: () => Promise.resolve(reportWith(available)) },
     clock: time,
     logger,
@@ -180,7 +180,7 @@ test("for lack of process IDs, pods go by priority and then by their processes, 
   const pids = () => ({ max: 10_000, used: running.values().reduce((sum, count) => sum + count) });
   const parsed = parseThresholds(["pid.available<10%"]);
   const pressure = new NodePressure({
-    evictions: { add: () => undefined },
+    evictions: silentTelemetry.metrics.counter("", ""),
     meter: { measure: () => Promise.resolve({ node: { ...node, pids: pids() }, containers: [] }) },
     clock: time,
     logger,
@@ -325,7 +325,7 @@ test("a full file system of writable layers evicts a pod, and costs no images", 
   const report = { containers: [], node: { ...node, layers: { ...node.images, availableBytes: 5 } } };
   const steps: unknown[] = [];
   const pressure = new NodePressure({
-    evictions: { add: (_, labels) => void steps.push(labels) },
+    evictions: { ...silentTelemetry.metrics.counter("", ""), add: (_, labels) => void steps.push(labels) },
     meter: { measure: () => Promise.resolve(report) },
     clock: time,
     logger,

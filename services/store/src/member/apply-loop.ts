@@ -38,7 +38,7 @@ export function createStoreStateMachine(options: ApplyLoopOptions): ReplicatedSt
   const slow = metrics.counter("etcd_server_slow_apply_total", "Batches that took more than 100 ms to apply.");
   metrics.onCollect(() => applied.set(state.appliedIndex));
   const duration = metrics.histogram("etcd_server_apply_duration_seconds", "Time to apply one batch.", applySeconds);
-  duration.declare?.();
+  duration.declare();
   const whenCommitsKeepUp = (callback: () => void): void => {
     if ((storage.pressure ?? "low") === "low") callback();
     else clock.after(pressurePollMs, () => whenCommitsKeepUp(callback));

@@ -28,8 +28,8 @@ export class BackupMetrics {
     );
     this.#metrics.onCollect(() => {
       if (this.#last === undefined) {
-        revision.clear?.();
-        lag.clear?.();
+        revision.clear();
+        lag.clear();
         return;
       }
       revision.set(this.#last.revision);

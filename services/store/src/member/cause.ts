@@ -1,6 +1,6 @@
 // The `keelson-cause` metadata of a write: on whose behalf it happens. It travels percent-encoded (metadata is
 // ASCII), is kept as UTF-8 JSON with the revision, and is never interpreted by the state machine.
-import { text, utf8 } from "@keelson/base";
+import { isRecord, text, tryDecodePercent, tryParseJson, utf8 } from "@keelson/base";
 import { causeBytesMax, causeMetadata, traceOfCause } from "@keelson/etcd-client";
 import { RpcError, rpcStatus, type RpcMetadata, type TraceParent } from "@keelson/ports";
 
@@ -8,7 +8,7 @@ import { RpcError, rpcStatus, type RpcMetadata, type TraceParent } from "@keelso
 export function readCause(metadata: RpcMetadata): Uint8Array | undefined {
   const given = metadata[causeMetadata];
   if (given === undefined || given === "") return undefined;
-  const json = decodePercent(given);
+  const json = tryDecodePercent(given);
   if (json === undefined || json.length > causeBytesMax || parseObject(json) === undefined) {
     throw new RpcError(rpcStatus.invalidArgument, `etcdserver: invalid ${causeMetadata} metadata`);
   }
@@ -42,22 +42,7 @@ export function withTrace(cause: Uint8Array | undefined, trace: TraceParent): Ui
   return cause !== undefined && given?.["trace"] !== undefined ? cause : utf8(JSON.stringify({ ...given, trace }));
 }
 
-function decodePercent(text: string): string | undefined {
-  if (!text.includes("%")) return text;
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return undefined; // decodeURIComponent throws only URIError, for a malformed escape
-  }
-}
-
 function parseObject(json: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const value: unknown = JSON.parse(json);
-    return typeof value === "object" && value !== null && !Array.isArray(value)
-      ? (value as Record<string, unknown>)
-      : undefined;
-  } catch {
-    return undefined; // JSON.parse throws only SyntaxError
-  }
+  const value = tryParseJson(json);
+  return isRecord(value) ? value : undefined;
 }

@@ -30,8 +30,8 @@ export class SweepLoop {
       metrics.histogram(`etcd_debugging_mvcc_db_compaction_${name}_duration_milliseconds`, help, sweepMs);
     this.#stepMs = named("pause", "Time of one step of removing compacted rows.");
     this.#totalMs = named("total", "Time from the first to the last step of a compaction, with the pauses between.");
-    this.#stepMs.declare?.();
-    this.#totalMs.declare?.();
+    this.#stepMs.declare();
+    this.#totalMs.declare();
   }
 
   /** Starts a sweep when there is something to remove. Called after each applied batch. */

@@ -25,7 +25,7 @@ export function maintenanceService(node: StoreNode, secrets: Secrets): RpcRegist
   const { metrics } = node.options.telemetry;
   const timed = (name: string, help: string) => {
     const histogram = metrics.histogram(name, help, hashSeconds);
-    histogram.declare?.();
+    histogram.declare();
     return async <T>(work: Promise<T>): Promise<T> => {
       const since = node.options.clock.monoMs();
       const result = await work;

@@ -1,5 +1,5 @@
 // Per-RPC metrics, under the names of Go's gRPC Prometheus interceptors.
-import { rpcStatus, type Counter, type Metrics, type RpcRegistration } from "@keelson/ports";
+import { rpcStatus, type Metrics, type RpcRegistration } from "@keelson/ports";
 import { etcdserverpb, storepb } from "@keelson/wire";
 
 const { KV } = etcdserverpb;
@@ -51,12 +51,12 @@ export function rpcMetricsOf(method: Method, { metrics, timed }: { metrics: Metr
     : undefined;
   const isRange = method.path === KV.Range.path || method.path === KV.RangeStream.path;
   const labels = labelsOf(method);
-  const addStarted = seriesOf(started, labels);
-  const addHandled = codeNames.map((name) => seriesOf(handled, { ...labels, grpc_code: name }));
-  const record = seconds?.bind?.(labels) ?? ((value: number) => seconds?.record(value, labels));
+  const addStarted = started.bind(labels);
+  const addHandled = codeNames.map((name) => handled.bind({ ...labels, grpc_code: name }));
+  const record = seconds?.bind(labels) ?? (() => undefined);
   // As in etcd, every series exists from the start. An alert on a rate would otherwise miss the first failures.
   for (const add of [addStarted, ...addHandled]) add(0);
-  seconds?.declare?.(labels);
+  seconds?.declare(labels);
   return {
     started: () => addStarted(1),
     handled: (code, tookMs) => {
@@ -65,10 +65,6 @@ export function rpcMetricsOf(method: Method, { metrics, timed }: { metrics: Metr
       if (isRange && code === rpcStatus.ok) ranges.add(1);
     },
   };
-}
-
-function seriesOf(counter: Counter, labels: Labels): (value: number) => void {
-  return counter.bind?.(labels) ?? ((value) => counter.add(value, labels));
 }
 
 function labelsOf({ path, requestStream, responseStream }: Method): Labels {

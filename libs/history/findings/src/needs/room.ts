@@ -15,12 +15,13 @@ import {
   zeroQuantity,
 } from "@keelson/api";
 import { usageOf } from "@keelson/admission";
+import { counted } from "@keelson/base";
 import type { Found } from "../cluster/object-ref.ts";
 import { containerPath, containersOf, declaredPortsOf } from "../cluster/pods.ts";
 import { templateField } from "../cluster/workloads.ts";
 import type { Reason } from "../reasons.ts";
 import type { Problem } from "../rule.ts";
-import { counted, listed } from "../text.ts";
+import { listed } from "../text.ts";
 
 /** A pod, the nodes that are open to it, and the scheduler's message. */
 export type Attempt = { readonly pod: JsonObject; readonly nodes: readonly Found[]; readonly message: string };

@@ -1,5 +1,6 @@
 // Why a container that has started exits, is killed, or does not get ready.
 import { fieldAt, type JsonObject, numberAt, textAt } from "@keelson/api";
+import { counted } from "@keelson/base";
 import { warningsOf } from "../cluster/events.ts";
 import type { Found } from "../cluster/object-ref.ts";
 import { containerIn, lastExitOf } from "../cluster/pods.ts";
@@ -8,7 +9,6 @@ import { clockSkewMaxMs, relapseWindowMaxMs, repeatedErrorsMin, startGraceMs } f
 import { explainingLine, type Line, linesOf, parseLines, quoted } from "../logs/lines.ts";
 import { isAboutCall } from "../logs/signs.ts";
 import { type Context, isYoung, type Problem } from "../rule.ts";
-import { counted } from "../text.ts";
 import { brokenCalls } from "./calls.ts";
 import { suspectNode } from "./comparison.ts";
 import { staleSecrets } from "./credentials.ts";

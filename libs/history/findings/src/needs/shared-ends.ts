@@ -1,11 +1,11 @@
 // Containers of one node that ended together are one event of that node, such as its restart, and not a fault of each.
 import { conditionOf, textAt } from "@keelson/api";
+import { counted } from "@keelson/base";
 import { builtinRef, type Found } from "../cluster/object-ref.ts";
 import { containerStatusesOf } from "../cluster/pods.ts";
 import { timeAt } from "../cluster/times.ts";
 import { overAfterMs, sameEndMs, settledRunMs, sharedEndWorkloadsMin } from "../limits.ts";
 import { type Context, isYoung, type Problem } from "../rule.ts";
-import { counted } from "../text.ts";
 
 /** A container that runs. `endedMs` and `lastedMs` are about its previous run, and NaN if it had none. */
 type Run = { readonly pod: Found; readonly startedMs: number; readonly endedMs: number; readonly lastedMs: number };

@@ -1,8 +1,8 @@
 // The JSON at the start of each file's plaintext. It repeats the file's name, so that a file that was renamed, or
 // copied from another cluster with the same passphrase, is noticed.
-import { AppError } from "@keelson/base";
+import { AppError, isRecord } from "@keelson/base";
 import { damaged } from "../errors.ts";
-import { type BackupManifest, checkManifest, isRecord } from "../manifest.ts";
+import { type BackupManifest, checkManifest } from "../manifest.ts";
 
 /** A segment of `@keelson/archive` with the revisions from `first` to `last`. */
 export type PartHeader = { readonly first: number; readonly last: number; readonly bytes: number };

@@ -1,7 +1,7 @@
 // What the cluster holds about images: a ConfigMap that lists the loaded archives, a Secret with the registries file, and an
 // annotation with which each node reports what it has applied.
 import { type ConfigMap, type Node, resources } from "@keelson/api";
-import { AppError } from "@keelson/base";
+import { AppError, tryParseJson } from "@keelson/base";
 import type { ApiClient, ApiFailure } from "@keelson/control";
 import { archivesMax } from "./limits.ts";
 import { normalizeReference } from "./reference.ts";
@@ -142,9 +142,5 @@ function archivesIn(catalog: ConfigMap | undefined): readonly ImageArchive[] {
 }
 
 function parseJson<T>(text: string | undefined): T | undefined {
-  try {
-    return (JSON.parse(text ?? "null") as T | null) ?? undefined;
-  } catch {
-    return undefined; // edited by hand
-  }
+  return (tryParseJson(text) ?? undefined) as T | undefined;
 }

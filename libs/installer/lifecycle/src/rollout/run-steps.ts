@@ -1,5 +1,5 @@
 // Runs the steps of a rollout. Only AppError `rollout.failed` blames the change; after any other error the rollout can go on.
-import { AppError } from "@keelson/base";
+import { AppError, messageOfAppError } from "@keelson/base";
 import {
   inspectedAtOnceMax,
   jobAttemptsMax,
@@ -106,11 +106,6 @@ function stateOf({ ports, request }: Run, machine: Target): Promise<MachineState
 
 function describeFailing({ failing }: MachineState): string {
   return failing.length === 0 ? "" : `not ready: ${failing.join(", ")}`;
-}
-
-function messageOfAppError(error: unknown): string {
-  if (error instanceof AppError) return error.message;
-  throw error;
 }
 
 /** The pace and the limit of one wait, and its lines of progress. */

@@ -1,8 +1,9 @@
 // Finds and kills the processes of a node: those in its mount namespace (runtime, kubelet, container shims) and those
 // in its cgroup (the containers). Neither needs a recorded list of processes.
-import { existsSync, readdirSync, readFileSync, rmdirSync, statSync } from "node:fs";
+import { existsSync, readdirSync, rmdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { tryReadText } from "@keelson/adapters/node";
 
 /** Between SIGTERM and SIGKILL, for containers whose kubelet has not stopped them: the default of a pod. */
 const graceMs = 30_000;
@@ -48,7 +49,7 @@ function processesOf(cgroupRoot: string, mounts: number | undefined): readonly n
     .filter((pid) => pid > 0 && pid !== process.pid)
     .filter(
       (pid) =>
-        textOf(`/proc/${pid}/cgroup`).includes(`:${cgroupRoot}/`) ||
+        (tryReadText(`/proc/${pid}/cgroup`) ?? "").includes(`:${cgroupRoot}/`) ||
         (mounts !== undefined && inodeOf(`/proc/${pid}/ns/mnt`) === mounts),
     );
 }
@@ -84,13 +85,5 @@ function inodeOf(path: string): number | undefined {
     return statSync(path).ino;
   } catch {
     return undefined; // there is no such process or namespace any more
-  }
-}
-
-function textOf(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
   }
 }

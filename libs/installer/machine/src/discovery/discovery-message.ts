@@ -1,6 +1,7 @@
 // The datagrams of peer discovery. Anyone can send one, so nothing in them is trusted: an address is only used over
 // TLS, and a generation only with its signature.
 import { isIPv4 } from "node:net";
+import { jsonFields } from "@keelson/base";
 import type { Announcement, GenerationRecord, MachineSettings } from "@keelson/lifecycle";
 import { isGenerationRecord } from "./generation-record.ts";
 
@@ -59,13 +60,8 @@ export function encodeMessage(message: DiscoveryMessage): Buffer {
 /** Undefined for anything else. */
 export function decodeMessage(bytes: Uint8Array): DiscoveryMessage | undefined {
   if (bytes.length > messageBytesMax) return undefined;
-  let fields: Partial<DiscoveryMessage & { readonly v: number }> | null;
-  try {
-    fields = JSON.parse(Buffer.from(bytes).toString("utf8")) as typeof fields;
-  } catch {
-    return undefined;
-  }
-  const { v, cluster, asks, machine, storeOnly, superseded, generation } = fields ?? {};
+  const fields: Partial<DiscoveryMessage & { readonly v: number }> = jsonFields(Buffer.from(bytes).toString("utf8"));
+  const { v, cluster, asks, machine, storeOnly, superseded, generation } = fields;
   if (v !== formatVersion || !Array.isArray(cluster) || !isPeer(machine)) return undefined;
   if (generation !== undefined && !isGenerationRecord(generation)) return undefined;
   return {

@@ -1,6 +1,7 @@
 // The processes of this machine. Test machines that share a host also share its PID namespace, so a machine tells its own
 // processes by their mount namespace.
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { readdirSync, readlinkSync } from "node:fs";
+import { tryReadText } from "@keelson/adapters/node";
 
 export function processesHere(): readonly number[] {
   return readdirSync("/proc")
@@ -14,11 +15,7 @@ export function isHere(pid: number): boolean {
 
 /** Its command line; empty for a process that has exited. */
 export function commandOf(pid: number): readonly string[] {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0").slice(0, -1);
-  } catch {
-    return [];
-  }
+  return tryReadText(`/proc/${pid}/cmdline`)?.split("\0").slice(0, -1) ?? [];
 }
 
 function mountsOf(pid: number | "self"): string {

@@ -1,6 +1,7 @@
 // Finds the containers of one runtime through their shims: a shim's command line contains the runtime's socket.
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { tryReadText } from "@keelson/adapters/node";
 import { parseProcessStat } from "@keelson/base";
 import { Deadline } from "@keelson/supervisor";
 import { commandOf, processesHere } from "./processes-here.ts";
@@ -26,7 +27,7 @@ function shimsOf(folder: string): readonly number[] {
 function childrenOf(parent: number): readonly number[] {
   return readdirSync("/proc")
     .map(Number)
-    .filter((pid) => pid > 0 && parseProcessStat(textOf(`/proc/${pid}/stat`)).parentPid === parent);
+    .filter((pid) => pid > 0 && parseProcessStat(tryReadText(`/proc/${pid}/stat`) ?? "").parentPid === parent);
 }
 
 export function kill(pid: number): void {
@@ -34,13 +35,5 @@ export function kill(pid: number): void {
     process.kill(pid, "SIGKILL");
   } catch {
     // it has already exited
-  }
-}
-
-function textOf(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
   }
 }

@@ -4,7 +4,7 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 import { request } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ConfigMap } from "@keelson/api";
-import { AppError, messageOf } from "@keelson/base";
+import { AppError, isRecord, jsonFields, messageOf, tryParseJson } from "@keelson/base";
 import { certificatesIn } from "@keelson/pki";
 import { parseYaml } from "@keelson/process/yaml";
 import { Deadline } from "@keelson/supervisor";
@@ -68,7 +68,7 @@ type Named = { readonly cluster?: Readonly<Record<string, string>> };
 export function isSigned(text: string, signature: string | undefined, token: JoinToken): boolean {
   const [header = "", nothing, proof = ""] = (signature ?? "").split(".");
   if (nothing !== "" || proof === "") return false;
-  const { alg, kid } = parseJson(Buffer.from(header, "base64url").toString("utf8")) ?? {};
+  const { alg, kid } = jsonFields(Buffer.from(header, "base64url").toString("utf8"));
   if (alg !== "HS256" || kid !== token.id) return false;
   const content = Buffer.from(text).toString("base64url");
   const wanted = createHmac("sha256", textOfToken(token).split(".")[1] ?? "")
@@ -110,8 +110,8 @@ function askForInfo(endpoint: string, ca?: string): Promise<ConfigMap> {
       response.on("end", () => {
         if (response.statusCode !== 200)
           return fail(`it responded with status ${response.statusCode}`, (response.statusCode ?? 0) >= 500);
-        const answer = parseJson(Buffer.concat(parts).toString("utf8"));
-        if (answer === undefined) fail("the server is not an API server");
+        const answer = tryParseJson(Buffer.concat(parts).toString("utf8"));
+        if (!isRecord(answer)) fail("the server is not an API server");
         else resolve(answer as ConfigMap);
       });
     });
@@ -124,12 +124,4 @@ function askForInfo(endpoint: string, ca?: string): Promise<ConfigMap> {
 /** Unknown host names and certificate errors are permanent. */
 function isTransient(error: Error & { readonly code?: string }): boolean {
   return ["ECONNREFUSED", "ECONNRESET", "EHOSTUNREACH", "ETIMEDOUT"].includes(error.code ?? "");
-}
-
-function parseJson(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    return JSON.parse(text) as Readonly<Record<string, unknown>>;
-  } catch {
-    return undefined; // the response is untrusted and may be malformed
-  }
 }

@@ -1,12 +1,13 @@
 // Keeps the list of API servers behind this machine's load balancer. It watches the endpoints of the Service
 // `kubernetes`, and saves them for the next start: after a power cut a machine must find the others by itself. While the
 // API cannot be reached, peer discovery adds to the list.
-import { readFileSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { isIPv4 } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { tryReadText } from "@keelson/adapters/node";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { type Endpoints, resources } from "@keelson/api";
-import { AppError } from "@keelson/base";
+import { AppError, tryParseJson } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import { type ApiView, type MachineSettings, peersMax } from "@keelson/lifecycle";
 import { hostOf, otherHostsOf, serversIn, sharedEndpointOf } from "../api/server-addresses.ts";
@@ -129,9 +130,5 @@ export function knownApiServers(files: MachineFiles, { apiServers }: MachineSett
 }
 
 function rememberedServers(files: MachineFiles): readonly string[] {
-  try {
-    return JSON.parse(readFileSync(apiServersFile(files), "utf8")) as readonly string[];
-  } catch {
-    return []; // first start
-  }
+  return (tryParseJson(tryReadText(apiServersFile(files))) ?? []) as readonly string[];
 }

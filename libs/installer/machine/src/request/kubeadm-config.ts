@@ -1,7 +1,7 @@
 // Translates a kubeadm configuration file (InitConfiguration, ClusterConfiguration and JoinConfiguration of
 // kubeadm.k8s.io) into the equivalent flags. A field that is unknown, or that asks for something which Keelson would not
 // do, is an error: many settings cannot be changed once the cluster exists.
-import { AppError, messageOf } from "@keelson/base";
+import { AppError, isRecord, messageOf } from "@keelson/base";
 import { parseYaml } from "@keelson/process/yaml";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -24,7 +24,7 @@ const list: Reader = (value) => listOf(value, text);
 const taints: Reader = (value) => (Array.isArray(value) && value.length === 0 ? "none" : listOf(value, taint));
 
 function taint(item: unknown): string | undefined {
-  if (!isMapping(item)) return undefined;
+  if (!isRecord(item)) return undefined;
   const { key, value = "", effect, ...unknown } = item;
   const parts = [key, value, effect].map(text);
   return parts.includes(undefined) || Object.keys(unknown).length > 0
@@ -35,14 +35,14 @@ function taint(item: unknown): string | undefined {
 /** Extra arguments of a component: a map up to v1beta3, and a list of names and values in later versions. */
 function flagsOf(process: string): Reader {
   const flag: Reader = (item) => {
-    if (!isMapping(item)) return undefined;
+    if (!isRecord(item)) return undefined;
     const { name, value, ...unknown } = item;
     const given = text(value) ?? bool(value);
     const isValid = typeof name === "string" && given !== undefined && Object.keys(unknown).length === 0;
     return isValid ? `${process}.${name}=${given}` : undefined;
   };
   return (flags) =>
-    listOf(isMapping(flags) ? Object.entries(flags).map(([name, value]) => ({ name, value })) : flags, flag);
+    listOf(isRecord(flags) ? Object.entries(flags).map(([name, value]) => ({ name, value })) : flags, flag);
 }
 
 function listOf(value: unknown, read: Reader): string | undefined {
@@ -208,7 +208,7 @@ function* documentsOf(source: string): Generator<Fields> {
     // With the lines before it, a message counts from the start of the file.
     const value = parseDocument(earlierLines + part);
     earlierLines += part.replace(/[^\n]/g, "");
-    if (isMapping(value)) yield value;
+    if (isRecord(value)) yield value;
     else if (value !== null && value !== "") throw badConfig("a document of the configuration file is not a mapping");
   }
 }
@@ -221,10 +221,6 @@ function parseDocument(source: string): unknown {
     const [reason = ""] = messageOf(error).split("\n");
     throw badConfig(`the configuration file is not YAML: ${reason.replace(/:$/, "")}`);
   }
-}
-
-function isMapping(value: unknown): value is Fields {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function badConfig(message: string): AppError {

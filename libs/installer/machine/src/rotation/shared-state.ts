@@ -3,7 +3,7 @@
 // and does not decide who gets the keys: see key-exchange.ts.
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { type ConfigMap, resources } from "@keelson/api";
-import { AppError } from "@keelson/base";
+import { AppError, jsonFields } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import { type EnvelopeKeys, type MachineReport, type RotationPhase, type RotationProgress, textOf } from "@keelson/pki";
 import { put, refused } from "../api/api-access.ts";
@@ -109,10 +109,6 @@ export function writeOwnState(files: MachineFiles, state: OwnState): void {
 }
 
 function parse<T extends { readonly id: string }>(text: string | undefined): T | undefined {
-  try {
-    const value = JSON.parse(text ?? "") as T;
-    return typeof value.id === "string" ? value : undefined;
-  } catch {
-    return undefined; // missing, or not ours
-  }
+  const value = jsonFields(text);
+  return typeof value["id"] === "string" ? (value as T) : undefined;
 }

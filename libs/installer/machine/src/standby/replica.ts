@@ -1,7 +1,7 @@
 // What a standby knows of the cluster from its own replica. No read needs a quorum, so all of it is known after the control
 // planes are lost too, as of the replica's last revision.
 import { decodeStored, type JsonObject, type Node, textAt } from "@keelson/api";
-import { utf8 } from "@keelson/base";
+import { tryParseJson, utf8 } from "@keelson/base";
 import type { ClusterSettings } from "@keelson/lifecycle";
 import type { RpcChannel } from "@keelson/ports";
 import { etcdserverpb, storepb } from "@keelson/wire";
@@ -59,11 +59,7 @@ export async function readWorkers(channel: RpcChannel): Promise<readonly Worker[
 /** Returns the settings that a machine gets when it joins, or undefined if they are missing, damaged or encrypted. */
 export async function readClusterSettings(channel: RpcChannel): Promise<Partial<ClusterSettings> | undefined> {
   const json = await readConfigMapEntry(channel, "kube-system/kubeadm-config", "keelson");
-  try {
-    return (JSON.parse(json) as Partial<ClusterSettings> | null) ?? undefined;
-  } catch {
-    return undefined; // the check of the settings reports that
-  }
+  return (tryParseJson(json) ?? undefined) as Partial<ClusterSettings> | undefined;
 }
 
 /** Returns the CA bundle that the workers trust, or undefined if it is missing or encrypted. */

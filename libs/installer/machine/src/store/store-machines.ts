@@ -1,6 +1,6 @@
 // What the store holds about store-only machines, which have neither a Node nor access to the API. The entries are under the
 // member's ID, so a machine that takes over a name or an address inherits none.
-import { prefixEnd, text, utf8 } from "@keelson/base";
+import { jsonFields, prefixEnd, text, utf8 } from "@keelson/base";
 import type { EnvelopeKeys, MachineReport, RotationPhase } from "@keelson/pki";
 import type { RpcChannel } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
@@ -115,10 +115,7 @@ function below(folder: string): { readonly key: Uint8Array; readonly rangeEnd: U
 }
 
 function parse<T extends { readonly publicKey: string }>(value: string | undefined): T | undefined {
-  try {
-    const parsed = JSON.parse(value ?? "") as T;
-    return typeof parsed.publicKey === "string" ? parsed : undefined;
-  } catch {
-    return undefined; // missing or damaged: its writer replaces it
-  }
+  const parsed = jsonFields(value);
+  // The writer of a damaged entry replaces it.
+  return typeof parsed["publicKey"] === "string" ? (parsed as T) : undefined;
 }

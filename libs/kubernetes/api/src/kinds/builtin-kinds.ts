@@ -1,5 +1,5 @@
 // The built-in kinds: the rows of tables.ts, joined with names, prefixes and schema.
-import { qualifiedResource } from "../object/kube-object.ts";
+import { resourceId } from "../plan/resource-type.ts";
 import { definitionOfKind } from "../schema/schema.ts";
 import { storePrefixes } from "./kind-names.ts";
 import type { Kind, Subresource, Verb } from "./kind.ts";
@@ -28,7 +28,7 @@ const foreignKinds: Readonly<Record<string, readonly [group: string, version: st
 export const builtinKinds: KindTable = createKindTable(tables.kinds.map(kindOfRow));
 
 function kindOfRow(row: KindRow): Kind {
-  const id = qualifiedResource(row);
+  const id = resourceId(row);
   return {
     group: row.group,
     version: row.version,

@@ -1,6 +1,6 @@
 // Records for each kind which component acts on its objects, or why none does. In the latter case the API server
 // returns a warning on creation, and docs/reference/unsupported.md lists the kind.
-import { qualifiedResource } from "../object/kube-object.ts";
+import { resourceId } from "../plan/resource-type.ts";
 
 export type Effect =
   /** The programs that act on it. */
@@ -92,7 +92,7 @@ const effects: Readonly<Record<string, Effect>> = {
 
 /** Undefined for custom resources and for kinds missing from the table. */
 export function effectOf(kind: { readonly group: string; readonly resource: string }): Effect | undefined {
-  return effects[qualifiedResource(kind)];
+  return effects[resourceId(kind)];
 }
 
 /** The warning for creating an object of this kind; undefined if the kind has an effect. */
@@ -103,5 +103,5 @@ export function effectWarning(kind: {
 }): string | undefined {
   const effect = effectOf(kind);
   if (effect === undefined || "by" in effect) return undefined;
-  return `${qualifiedResource(kind)}: this ${kind.kind} is stored and has no effect: ${effect.missing}`;
+  return `${resourceId(kind)}: this ${kind.kind} is stored and has no effect: ${effect.missing}`;
 }

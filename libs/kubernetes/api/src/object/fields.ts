@@ -1,5 +1,6 @@
 // Accessors for objects of any kind and release, by a path of field names. A field that is missing or has another type
 // reads as empty, and inherited properties such as `constructor` are not fields.
+import type { ObjectLike } from "../plan/resource-type.ts";
 import { isJsonObject, type JsonObject, type JsonValue } from "./json.ts";
 
 /** What the accessors read from: any JSON value, or an object whose fields have not been checked. */
@@ -66,8 +67,10 @@ export function conditionOf(object: Fields, type: string): JsonValue | undefined
 }
 
 /** Whether the object has a deletion timestamp. */
-export function isTerminating(object: Fields): boolean {
-  return stringAt(object, "metadata", "deletionTimestamp") !== "";
+export function isTerminating(object: Fields | ObjectLike): boolean {
+  // Read directly, since controllers ask this of every pod.
+  const timestamp = (object as ObjectLike | null | undefined)?.metadata?.deletionTimestamp;
+  return typeof timestamp === "string" && timestamp !== "";
 }
 
 /** The owner reference with `controller: true`. `controllerOf` does the same for a typed object. */

@@ -27,11 +27,6 @@ export function formatApiVersion(of: GroupVersion): string {
   return of.group === "" ? of.version : `${of.group}/${of.version}`;
 }
 
-/** `deployments.apps`, or `pods` for the core group: how messages name a resource. */
-export function qualifiedResource(of: { readonly group: string; readonly resource: string }): string {
-  return of.group === "" ? of.resource : `${of.resource}.${of.group}`;
-}
-
 /** `Deployment.apps`, or `Pod` for the core group: how Invalid messages name a kind. */
 export function qualifiedKind(of: { readonly group: string; readonly kind: string }): string {
   return of.group === "" ? of.kind : `${of.kind}.${of.group}`;

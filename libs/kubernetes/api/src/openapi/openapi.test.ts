@@ -7,7 +7,7 @@ import { allDefinitions } from "../schema/schema.ts";
 import texts from "../../data/descriptions.json" with { type: "json" };
 import { ProtoWriter } from "../protobuf/proto-writer.ts";
 import { encodeOpenApiV2 } from "./openapi-protobuf.ts";
-import { openApiV2Document, openApiV3Document, openApiV3Documents, openApiV3Index } from "./openapi.ts";
+import { openApiV2Document, openApiV3Document, openApiV3Index } from "./openapi.ts";
 
 const options = { serverVersion: "v1.37.3" };
 
@@ -79,9 +79,11 @@ describe("OpenAPI", () => {
     expect(patch?.operationId).toBe("patchAppsV1NamespacedDeployment");
   });
   it("every reference resolves", () => {
-    const documents = openApiV3Documents(builtinKinds, options);
-    for (const { bytes } of documents.values()) {
-      const text = new TextDecoder().decode(bytes);
+    const served = builtinKinds.groups.flatMap(({ group, versions }) =>
+      versions.map((version) => ({ group, version })),
+    );
+    for (const groupVersion of served) {
+      const text = JSON.stringify(openApiV3Document(builtinKinds, groupVersion, options));
       const { components } = JSON.parse(text) as { components: { schemas: Record<string, unknown> } };
       for (const [, name] of text.matchAll(/#\/components\/schemas\/([^"]+)/g))
         expect(components.schemas).toHaveProperty([name as string]);

@@ -1,6 +1,6 @@
 // OpenAPI documents as functions of the kinds table: version 2 as one document, version 3 as an index and one
 // document per group version, each with a hash that changes with its content.
-import { crc32c, utf8 } from "@keelson/base";
+import { crc32c } from "@keelson/base";
 import type { GroupVersion } from "../object/kube-object.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { KindTable } from "../kinds/kind-table.ts";
@@ -45,20 +45,6 @@ export function openApiV3Index(hashes: ReadonlyMap<string, string>): Json {
 export function openApiHash(bytes: Uint8Array): string {
   const word = (seed: number): string => crc32c(bytes, seed).toString(16).toUpperCase().padStart(8, "0");
   return word(0) + word(0x9e3779b9) + bytes.length.toString(16).toUpperCase().padStart(8, "0");
-}
-
-/** All documents of version 3, encoded, with their hashes. Takes some milliseconds: keep the result per table. */
-export function openApiV3Documents(
-  kinds: KindTable,
-  options: OpenApiOptions,
-): ReadonlyMap<string, { readonly bytes: Uint8Array; readonly hash: string }> {
-  const out = new Map<string, { readonly bytes: Uint8Array; readonly hash: string }>();
-  for (const { group, versions } of kinds.groups)
-    for (const version of versions) {
-      const bytes = utf8(JSON.stringify(openApiV3Document(kinds, { group, version }, options)));
-      out.set(openApiV3Path({ group, version }), { bytes, hash: openApiHash(bytes) });
-    }
-  return out;
 }
 
 /** `GET /openapi/v3/<path>` of one group version. */

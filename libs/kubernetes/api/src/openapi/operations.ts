@@ -1,6 +1,6 @@
 // Every path and operation of a kind, in a form that both OpenAPI versions are written from.
 import type { GroupVersionKind } from "../object/kube-object.ts";
-import type { Kind, Subresource, Verb } from "../kinds/kind.ts";
+import { gvkOf, type Kind, type Subresource, type Verb } from "../kinds/kind.ts";
 
 export type Method = "get" | "post" | "put" | "patch" | "delete" | "head" | "options";
 export type Parameter = {
@@ -105,7 +105,7 @@ function word(kind: Kind): string {
 function listOperation(kind: Kind, everywhere: boolean): Operation {
   const id = `list${word(kind)}${everywhere || !kind.namespaced ? "" : "Namespaced"}${kind.kind}${everywhere ? "ForAllNamespaces" : ""}`;
   const answer = kind.definition === undefined ? undefined : `${kind.definition}List`;
-  return { method: "get", id, action: "list", gvk: gvk(kind), query: listQuery, body: "none", answer };
+  return { method: "get", id, action: "list", gvk: gvkOf(kind), query: listQuery, body: "none", answer };
 }
 
 function collectionOperations(kind: Kind): Operation[] {
@@ -116,7 +116,7 @@ function collectionOperations(kind: Kind): Operation[] {
       method: "post",
       id: `create${word(kind)}${scoped}`,
       action: "post",
-      gvk: gvk(kind),
+      gvk: gvkOf(kind),
       query: writeQuery,
       body: kind.definition,
       answer: kind.definition,
@@ -126,7 +126,7 @@ function collectionOperations(kind: Kind): Operation[] {
       method: "delete",
       id: `delete${word(kind)}Collection${scoped}`,
       action: "deletecollection",
-      gvk: gvk(kind),
+      gvk: gvkOf(kind),
       query: [...deleteQuery, ...selectorQuery],
       body: "meta.v1.DeleteOptions",
       answer: "meta.v1.Status",
@@ -136,13 +136,13 @@ function collectionOperations(kind: Kind): Operation[] {
 
 function objectOperations(kind: Kind): Operation[] {
   const scoped = `${kind.namespaced ? "Namespaced" : ""}${kind.kind}`;
-  const out = verbOperations(kind.verbs, word(kind), scoped, gvk(kind), kind.definition);
+  const out = verbOperations(kind.verbs, word(kind), scoped, gvkOf(kind), kind.definition);
   if (kind.verbs.includes("delete"))
     out.push({
       method: "delete",
       id: `delete${word(kind)}${scoped}`,
       action: "delete",
-      gvk: gvk(kind),
+      gvk: gvkOf(kind),
       query: deleteQuery,
       body: "meta.v1.DeleteOptions",
       answer: kind.definition === "core.v1.Pod" ? kind.definition : "meta.v1.Status",
@@ -222,10 +222,6 @@ function subresourceOperations(kind: Kind, subresource: Subresource, withPath: s
     });
   if (subresource.name !== "log") return out;
   return out.map((operation) => ({ ...operation, query: logQuery, answer: "text" }));
-}
-
-function gvk(kind: Kind): GroupVersionKind {
-  return { group: kind.group, version: kind.version, kind: kind.kind };
 }
 
 function groupWord(group: string): string {

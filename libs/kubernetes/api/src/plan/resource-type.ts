@@ -58,11 +58,6 @@ export function resourceType<T extends ObjectLike>(
   return { group, version, resource, kind, namespaced };
 }
 
-/** `apps/v1`, or `v1` for the core group. */
-export function apiVersionOf(type: ResourceType): string {
-  return type.group === "" ? type.version : `${type.group}/${type.version}`;
-}
-
 /** Identifies a resource in maps: `deployments.apps`, `pods`. Versions of one resource share it. */
 export function resourceId(type: { readonly group: string; readonly resource: string }): string {
   return type.group === "" ? type.resource : `${type.resource}.${type.group}`;

@@ -1,6 +1,7 @@
 // Status responses, with the reasons, codes and messages that clients depend on. Every function here is pure. The API
 // server sends `status.code` as the HTTP status.
-import { qualifiedKind, qualifiedResource } from "../object/kube-object.ts";
+import { qualifiedKind } from "../object/kube-object.ts";
+import { resourceId } from "../plan/resource-type.ts";
 
 export type StatusReason =
   | "AlreadyExists"
@@ -96,7 +97,7 @@ export function successStatus(): SuccessStatus {
 }
 
 export function notFound(resource: ResourceName, name: string): FailureStatus {
-  return failure(404, "NotFound", `${qualifiedResource(resource)} "${name}" not found`, about(resource, name));
+  return failure(404, "NotFound", `${resourceId(resource)} "${name}" not found`, about(resource, name));
 }
 
 /** An unknown path or resource; kubectl turns this text into "the server doesn't have a resource type". */
@@ -105,23 +106,18 @@ export function pathNotFound(): FailureStatus {
 }
 
 export function alreadyExists(resource: ResourceName, name: string): FailureStatus {
-  return failure(
-    409,
-    "AlreadyExists",
-    `${qualifiedResource(resource)} "${name}" already exists`,
-    about(resource, name),
-  );
+  return failure(409, "AlreadyExists", `${resourceId(resource)} "${name}" already exists`, about(resource, name));
 }
 
 /** No free name was found for `generateName`; the client should try again. */
 export function generateNameConflict(resource: ResourceName, name: string): FailureStatus {
-  const text = `${qualifiedResource(resource)} "${name}" already exists, the server was not able to generate a unique name for the object`;
+  const text = `${resourceId(resource)} "${name}" already exists, the server was not able to generate a unique name for the object`;
   return failure(409, "AlreadyExists", text, about(resource, name, { retryAfterSeconds: 1 }));
 }
 
 /** A conflict with a text of its own, e.g. an unmet precondition. */
 export function conflict(resource: ResourceName, name: string, why: string): FailureStatus {
-  const text = `Operation cannot be fulfilled on ${qualifiedResource(resource)} "${name}": ${why}`;
+  const text = `Operation cannot be fulfilled on ${resourceId(resource)} "${name}": ${why}`;
   return failure(409, "Conflict", text, about(resource, name));
 }
 
@@ -142,8 +138,8 @@ export function applyConflict(message: string, causes: readonly StatusCause[]): 
 export function forbidden(resource: ResourceName, name: string, why: string): FailureStatus {
   const details = about(resource, name);
   if (resource.resource === "") return failure(403, "Forbidden", `forbidden: ${why}`, {});
-  if (name === "") return failure(403, "Forbidden", `${qualifiedResource(resource)} is forbidden: ${why}`, details);
-  return failure(403, "Forbidden", `${qualifiedResource(resource)} "${name}" is forbidden: ${why}`, details);
+  if (name === "") return failure(403, "Forbidden", `${resourceId(resource)} is forbidden: ${why}`, details);
+  return failure(403, "Forbidden", `${resourceId(resource)} "${name}" is forbidden: ${why}`, details);
 }
 
 export function unauthorized(message = "Unauthorized"): FailureStatus {
@@ -214,7 +210,7 @@ export function tooLargeResourceVersion(requested: number, current: number): Fai
 }
 
 export function methodNotAllowed(resource: ResourceName, action: string): FailureStatus {
-  const text = `${action} is not supported on resources of kind "${qualifiedResource(resource)}"`;
+  const text = `${action} is not supported on resources of kind "${resourceId(resource)}"`;
   return failure(405, "MethodNotAllowed", text, about(resource, ""));
 }
 

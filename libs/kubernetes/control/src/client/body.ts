@@ -40,7 +40,7 @@ export async function* readWatchLines(body: AsyncIterable<Uint8Array>, withOwner
     for (const line of splitter.push(chunk)) if (line !== "") yield parseJson(withOwners ? line : withoutOwners(line));
 }
 
-function parseJson(json: string): unknown {
+export function parseJson(json: string): unknown {
   try {
     return parseExactJson(json);
   } catch (error) {

@@ -1,7 +1,7 @@
 // A kubeconfig's `auth-provider: oidc`, the only provider that kubectl still has. Its ID token is used until it expires.
 // Then a program of ours renews it, and that program runs like any other credential plug-in.
-import { type JsonObject, type JsonValue, objectAt, textAt } from "@keelson/api";
-import { decodeBase64Loose, text } from "@keelson/base";
+import { type JsonObject, objectAt, textAt } from "@keelson/api";
+import { decodeBase64Loose, jsonFields, text } from "@keelson/base";
 import { type Entry, invalid, setting } from "./kubeconfig-files.ts";
 import { credentialsMarginMs } from "./limits.ts";
 
@@ -37,9 +37,6 @@ export function withoutAuthProvider(user: Entry, renewal: OidcRenewal | undefine
 
 function expiryMsOf(token: string): number {
   const claims = decodeBase64Loose(token.split(".")[1] ?? "");
-  try {
-    return 1000 * (Number(objectAt(JSON.parse(claims === undefined ? "" : text(claims)) as JsonValue)["exp"]) || 0);
-  } catch {
-    return 0; // it is no JWT, so it is replaced
-  }
+  // A token that is no JWT counts as expired, so it is replaced.
+  return 1000 * (Number(jsonFields(claims && text(claims))["exp"]) || 0);
 }

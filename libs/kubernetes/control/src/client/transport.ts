@@ -1,9 +1,10 @@
 // Untyped requests to the API servers, for programs that a person waits for: the CLI and the dashboard. A request tries
 // each server once and then fails, where the typed client would keep trying. A write goes to another server only if it
 // was never sent.
-import { isJsonObject, type JsonObject, parseExactJson, textAt } from "@keelson/api";
-import { AppError, concatBytes, messageOf, text, utf8 } from "@keelson/base";
+import { isJsonObject, type JsonObject, textAt } from "@keelson/api";
+import { AppError, concatBytes, text, utf8 } from "@keelson/base";
 import type { Clock, HttpClient, HttpClientRequest, HttpClientResponse, HttpHeaders } from "@keelson/ports";
+import { parseJson } from "./body.ts";
 import { identityHeaders } from "./identity.ts";
 import type { ClientConfig } from "./kubeconfig.ts";
 import { attemptTimeoutMs, plainMessageLengthMax } from "./limits.ts";
@@ -168,12 +169,4 @@ export async function readResponse({ status, headers, body }: HttpClientResponse
   const parsed = headers["content-type"]?.includes("json") === true && answer !== "" ? parseJson(answer) : undefined;
   const message = answer.slice(0, plainMessageLengthMax).trim();
   return { code: status, body: isJsonObject(parsed) ? parsed : { message } };
-}
-
-function parseJson(json: string): unknown {
-  try {
-    return parseExactJson(json);
-  } catch (error) {
-    throw new AppError("api.malformed", `the API server sent malformed JSON: ${messageOf(error)}`, { cause: error });
-  }
 }

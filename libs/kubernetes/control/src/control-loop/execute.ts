@@ -1,9 +1,9 @@
 // Executes a plan's actions through the API client and reports the result of each.
 import {
-  apiVersionOf,
-  keyOf,
   type Action,
   type EventNote,
+  formatApiVersion,
+  keyOf,
   type ObjectKey,
   type ObjectLike,
   type ResourceType,
@@ -218,7 +218,7 @@ function expectationOf(action: Action, written: ObjectLike | undefined): Expecta
   if (action.verb === "delete") return { type, key: action.key, revision: undefined, deletedUid: action.uid };
   if (action.verb === "deleteCollection") return undefined;
   if (action.verb === "create" && action.subresource !== undefined) return undefined;
-  const isObject = written?.kind === type.kind && written.apiVersion === apiVersionOf(type);
+  const isObject = written?.kind === type.kind && written.apiVersion === formatApiVersion(type);
   const revision = Number(written?.metadata?.resourceVersion);
   if (written === undefined || !isObject || !Number.isSafeInteger(revision)) return undefined;
   return { type, key: keyOf(written), revision, deletedUid: undefined };

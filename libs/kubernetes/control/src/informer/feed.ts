@@ -1,9 +1,9 @@
 // Connects the event log to informers: decodes stored bytes into objects, and uses the API server's watch to fill gaps
 // in a feed.
 import {
-  apiVersionOf,
   type ChangeOrigin,
   convertTo,
+  formatApiVersion,
   type KubeObject,
   type ObjectKey,
   type ObjectLike,
@@ -42,7 +42,7 @@ export function decodeFeedEvent<T extends ObjectLike>(
   const metadata = { ...stored.metadata, resourceVersion: String(event.revision) };
   const object = {
     ...stored,
-    apiVersion: stored.apiVersion ?? apiVersionOf(type),
+    apiVersion: stored.apiVersion ?? formatApiVersion(type),
     kind: stored.kind ?? type.kind,
     metadata,
   };

@@ -6,7 +6,7 @@ import type { Informers } from "./contract.ts";
 export function reportInformerRevisions(metrics: Metrics, informers: Informers, name: string): () => void {
   const gauge = metrics.gauge("informer_store_resource_version", "The revision that an informer's cache has reached.");
   return metrics.onCollect(() => {
-    gauge.clear?.();
+    gauge.clear();
     for (const { type, revision } of informers.all())
       gauge.set(revision, { name, group: type.group, version: type.version, resource: type.resource });
   });

@@ -8,7 +8,7 @@
 //
 // Every Lease write is a revision that all watchers receive. While standbys are connected to its lifeline, the holder
 // therefore writes rarely: in between it reads the Lease to confirm that it still holds it, and sends a heartbeat.
-import { apiVersionOf, formatMicroTime, objectKey } from "@keelson/api";
+import { formatApiVersion, formatMicroTime, objectKey } from "@keelson/api";
 import { AppError, type Prng } from "@keelson/base";
 import type { Clock, Lifelines, Logger, Scope } from "@keelson/ports";
 import type { ApiClient, ApiOutcome, Authority } from "../client/contract.ts";
@@ -337,7 +337,7 @@ class LeaderElector implements Leadership {
     const { namespace, name } = this.#options;
     return await client.create(
       leases,
-      { apiVersion: apiVersionOf(leases), kind: "Lease", metadata: { namespace, name, annotations }, spec },
+      { apiVersion: formatApiVersion(leases), kind: "Lease", metadata: { namespace, name, annotations }, spec },
       options,
     );
   }

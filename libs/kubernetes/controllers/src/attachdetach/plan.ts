@@ -5,26 +5,27 @@
 // 2. This controller removes it from `volumesAttached` only in a version that does not list it as in use, and detaches afterwards.
 // A volume for one node gets no second VolumeAttachment until the first is gone, which the attacher delays until it has detached.
 import {
-  idlePlan,
-  keyOf,
-  parseCsiVolumeName,
-  resources,
-  volumeAttachmentName,
   type Action,
   type CsiVolumeId,
   type EventNote,
+  idlePlan,
+  isTerminating,
+  keyOf,
   type Node,
   type ObjectView,
+  parseCsiVolumeName,
   type PersistentVolume,
   type Plan,
   type PlanContext,
   type Pod,
+  resources,
   type Sha256Hex,
   type VolumeAttachment,
+  volumeAttachmentName,
 } from "@keelson/api";
 import { forceDetachMs, lostWriteMs, lostWritePauseMs } from "../limits.ts";
 import { eventAbout } from "../shared/events.ts";
-import { isFinished, isTerminating } from "../shared/pods.ts";
+import { isFinished } from "../shared/pods.ts";
 import { earliest } from "../shared/status.ts";
 
 type Context = PlanContext & { readonly sha256: Sha256Hex };

@@ -1,29 +1,29 @@
 // Reconciles one autoscaler: reads the target's scale and the metrics, and sets the replica count. minReplicas and
 // maxReplicas apply even when no metrics are available. Decisions, conditions and Events follow upstream.
 import {
-  idlePlan,
-  keyOf,
-  parseSelector,
-  resources,
-  selectorMatches,
   type Action,
   type EventNote,
-  type HPAScalingRules,
+  formatTime,
   type HorizontalPodAutoscaler,
   type HorizontalPodAutoscalerStatus,
+  type HPAScalingRules,
+  idlePlan,
+  isTerminating,
+  keyOf,
   type MetricSpec,
   type MetricStatus,
   type ObjectKey,
   type ObjectView,
+  parseSelector,
   type Plan,
   type PlanContext,
-  type Selector,
   quantityMilliValue,
   quantityOf,
-  formatTime,
+  resources,
+  type Selector,
+  selectorMatches,
 } from "@keelson/api";
 import { eventAbout } from "../shared/events.ts";
-import { isTerminating } from "../shared/pods.ts";
 import { statusUpdate, withStatus } from "../shared/status.ts";
 import { normalize, rescaled, type ScalingMemory } from "./behavior.ts";
 import { Conditions } from "./conditions.ts";

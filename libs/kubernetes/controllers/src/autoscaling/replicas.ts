@@ -1,7 +1,7 @@
 // Computes the replica count from metric values. Unready pods and pods without metrics can only dampen a change.
 // Follows upstream's replica calculator.
-import { parseTime, quantityMilliValue, quantityOf, type Pod } from "@keelson/api";
-import { isTerminating, podCondition } from "../shared/pods.ts";
+import { isTerminating, parseTime, type Pod, quantityMilliValue, quantityOf } from "@keelson/api";
+import { podCondition } from "../shared/pods.ts";
 import type { PodValue, PodValues } from "./metrics-client.ts";
 import { problem, type Reading } from "./live-reads.ts";
 

@@ -1,16 +1,17 @@
 // Deletes old CSRs: an hour after they were decided, or a day after creation if they are still pending.
 import {
-  idlePlan,
-  parseTime,
-  resources,
-  trigger,
   type CertificateSigningRequest,
   type ControllerSpec,
+  idlePlan,
+  isTerminating,
   type ObjectView,
+  parseTime,
   type Plan,
   type PlanContext,
+  resources,
+  trigger,
 } from "@keelson/api";
-import { createdMs, isTerminating } from "../shared/pods.ts";
+import { createdMs } from "../shared/pods.ts";
 import { deleteVersion } from "../shared/update.ts";
 
 const type = resources.certificatesigningrequests;

@@ -1,7 +1,7 @@
 // Deletes PodCertificateRequests half an hour after their creation. By then the kubelet has read the certificate, or
 // makes a new request.
-import { type ControllerSpec, idlePlan, resources, trigger } from "@keelson/api";
-import { createdMs, isTerminating } from "../shared/pods.ts";
+import { type ControllerSpec, idlePlan, isTerminating, resources, trigger } from "@keelson/api";
+import { createdMs } from "../shared/pods.ts";
 
 const type = resources.podcertificaterequests;
 const retentionMs = 30 * 60_000;

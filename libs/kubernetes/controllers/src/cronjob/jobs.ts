@@ -1,18 +1,19 @@
 // The Jobs that a CronJob already has: which are active, which exceed its history limits, and what has changed.
 import {
-  formatTime,
-  keyOf,
-  parseTime,
-  resources,
   type Action,
   type CronJob,
   type CronJobStatus,
   type EventNote,
+  formatTime,
+  isTerminating,
   type Job,
+  keyOf,
   type ObjectView,
+  parseTime,
+  resources,
 } from "@keelson/api";
 import { eventAbout } from "../shared/events.ts";
-import { createdMs, isTerminating } from "../shared/pods.ts";
+import { createdMs } from "../shared/pods.ts";
 
 export const scheduledAnnotation = "batch.kubernetes.io/cronjob-scheduled-timestamp";
 

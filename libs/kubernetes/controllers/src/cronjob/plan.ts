@@ -1,23 +1,24 @@
 // CronJob: creates a Job for each scheduled time. The Job's name contains the time, which prevents duplicates. Of
 // several missed times only the latest is run.
 import {
-  formatTime,
-  idlePlan,
-  keyOf,
-  parseTime,
-  resources,
   type Action,
   type CronJob,
   type EventNote,
+  formatTime,
+  idlePlan,
+  isTerminating,
   type Job,
+  keyOf,
   type ObjectKey,
   type ObjectView,
+  parseTime,
   type Plan,
   type PlanContext,
+  resources,
 } from "@keelson/api";
 import { eventAbout } from "../shared/events.ts";
 import { controllerReference } from "../shared/owners.ts";
-import { createdMs, isTerminating } from "../shared/pods.ts";
+import { createdMs } from "../shared/pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
 import { deletion, reviewJobs, scheduledAnnotation } from "./jobs.ts";
 import { formatLocalTime, hasMoreTimes, latestTime, nextTime, parseSchedule } from "./schedule.ts";

@@ -1,14 +1,13 @@
 // DaemonSet: runs one pod on each eligible node. Pods are pinned by node affinity and bound by the scheduler. Pods of
 // an older template are replaced within maxUnavailable.
 import {
-  idlePlan,
-  keyOf,
-  resources,
-  scaledValue,
   type Action,
   type DaemonSet,
   type DaemonSetStatus,
   type EventNote,
+  idlePlan,
+  isTerminating,
+  keyOf,
   type Node,
   type NodeSelectorTerm,
   type ObjectKey,
@@ -16,13 +15,15 @@ import {
   type Plan,
   type PlanContext,
   type Pod,
+  resources,
+  scaledValue,
 } from "@keelson/api";
 import { burstReplicas } from "../limits.ts";
 import { eventAbout } from "../shared/events.ts";
 import { candidatesOf } from "../shared/indexes.ts";
 import { claim, controllerReferenceOf } from "../shared/owners.ts";
 import { createPod, deletePod, podFromTemplate, slowStart } from "../shared/pod-from-template.ts";
-import { availableAtMs, createdMs, isActive, isFinished, isReady, isTerminating } from "../shared/pods.ts";
+import { availableAtMs, createdMs, isActive, isFinished, isReady } from "../shared/pods.ts";
 import { replaceableAtMs } from "../shared/rejected-pods.ts";
 import { claimRevisions, planHistory, revisionHashLabel, type History } from "../shared/revisions.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";

@@ -1,23 +1,24 @@
 // Deployment: keeps one ReplicaSet per template, scales them within maxSurge and maxUnavailable, and keeps history for
 // rollback. Each plan takes one step; the next runs once the view shows its writes.
 import {
-  idlePlan,
-  keyOf,
-  resources,
   type Action,
   type Deployment,
   type DeploymentStatus,
+  idlePlan,
+  isTerminating,
+  keyOf,
   type ObjectKey,
   type ObjectView,
   type Plan,
   type PlanContext,
   type ReplicaSet,
+  resources,
 } from "@keelson/api";
 import { eventAbout } from "../shared/events.ts";
 import { candidatesOf } from "../shared/indexes.ts";
 import { objectNameMax, sameJson, suffixedName, templateHash } from "../shared/names.ts";
 import { claim, controllerReference } from "../shared/owners.ts";
-import { isFinished, isTerminating } from "../shared/pods.ts";
+import { isFinished } from "../shared/pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
 import { deleteVersion } from "../shared/update.ts";
 import { nextAnnotations, revisionAnnotation, revisionOf, templateHashLabel } from "./annotations.ts";

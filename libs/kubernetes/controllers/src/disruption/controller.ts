@@ -1,29 +1,30 @@
 // Disruption controller: computes how many of a PodDisruptionBudget's pods may be evicted now. `kubectl drain` and
 // preemption rely on that status.
 import {
+  type ControllerSpec,
+  type EventNote,
   formatSelector,
   formatTime,
   idlePlan,
+  isTerminating,
   keyOf,
-  parseTime,
-  resources,
-  selectorMatches,
-  selectorOf,
-  trigger,
-  type ControllerSpec,
-  type EventNote,
   type ObjectKey,
   type ObjectView,
+  parseTime,
   type Plan,
   type PlanContext,
   type Pod,
   type PodDisruptionBudget,
+  resources,
+  selectorMatches,
+  selectorOf,
+  trigger,
 } from "@keelson/api";
 import { LiveReads } from "../autoscaling/live-reads.ts";
 import { budgetRetryMs, disruptionMs, recheckMs } from "../limits.ts";
 import { eventAbout } from "../shared/events.ts";
 import { bySelector, candidatePods, candidateSelectors, podsByLabel } from "../shared/label-indexes.ts";
-import { isActive, isReady, isTerminating } from "../shared/pods.ts";
+import { isActive, isReady } from "../shared/pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
 import { expectedPodsOf } from "./expected-pods.ts";
 import { planStaleDisruption, staleDisruptionTrigger } from "./stale-disruption.ts";

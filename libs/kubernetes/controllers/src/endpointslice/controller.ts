@@ -1,25 +1,25 @@
 // EndpointSlice controller: keeps a Service's addresses in slices of bounded size, so that a change rewrites only one.
 import {
-  idlePlan,
-  keyOf,
-  resources,
-  trigger,
-  viewIndex,
   type Action,
   type ControllerSpec,
   type Endpoint,
   type EndpointSlice,
   type EventNote,
+  idlePlan,
+  isTerminating,
+  keyOf,
   type ObjectView,
   type Plan,
   type PlanContext,
+  resources,
   type Service,
+  trigger,
+  viewIndex,
   type Yielding,
 } from "@keelson/api";
 import { endpointsPerSlice, objectsPerYield } from "../limits.ts";
 import { generatedName, sameJson } from "../shared/names.ts";
 import { controllerReference, isControlledBy } from "../shared/owners.ts";
-import { isTerminating } from "../shared/pods.ts";
 import {
   type Backend,
   backendIndexes,

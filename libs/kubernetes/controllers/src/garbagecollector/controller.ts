@@ -1,12 +1,13 @@
 // Garbage collector triggers: an object is reconciled when its owner references change, when an owner is deleted, or
 // when a dependent that it is waiting for is deleted.
 import {
-  trigger,
   type Change,
   type ControllerSpec,
+  isTerminating,
   type ObjectLike,
   type ObjectView,
   type ResourceType,
+  trigger,
 } from "@keelson/api";
 import { nodeKey, OwnerGraph } from "./graph.ts";
 import { planGarbage } from "./plan.ts";
@@ -35,7 +36,7 @@ function keysOf(
   const uid = object?.metadata?.uid ?? "";
   if (change.kind !== "deleted" && needsReconcile(graph, change, view)) keys.push(nodeKey(type, change.key));
   const replaced = change.kind === "updated" && change.previous.metadata?.uid !== change.object.metadata?.uid;
-  const going = change.object !== undefined && isBeingDeleted(change.object);
+  const going = change.object !== undefined && isTerminating(change.object);
   if (change.kind === "deleted" || going || replaced) {
     const uids = replaced ? [change.previous.metadata?.uid ?? "", uid] : [uid];
     for (const owner of uids)
@@ -61,17 +62,13 @@ function needsReconcile(
   view: ObjectView,
 ): boolean {
   const { object } = change;
-  if (isBeingDeleted(object)) return (object.metadata?.finalizers?.length ?? 0) > 0;
+  if (isTerminating(object)) return (object.metadata?.finalizers?.length ?? 0) > 0;
   const isKnown = change.kind === "updated" && change.previous.metadata?.uid === object.metadata?.uid;
   if (isKnown && !referencesChanged(change)) return false;
   return (object.metadata?.ownerReferences ?? []).some((reference) => {
     const owner = graph.owner(view, object, reference);
-    return owner.state !== "present" || isBeingDeleted(owner.object);
+    return owner.state !== "present" || isTerminating(owner.object);
   });
-}
-
-function isBeingDeleted({ metadata }: ObjectLike): boolean {
-  return (metadata?.deletionTimestamp ?? undefined) !== undefined;
 }
 
 function referencesChanged(change: Change<ObjectLike>): boolean {

@@ -1,14 +1,14 @@
 // The ownership graph, read through the view: keys that identify an object of any resource, owner lookup by reference,
 // and dependent lookup by UID.
 import {
-  apiVersionOf,
-  resourceId,
-  viewIndex,
+  formatApiVersion,
   type ObjectKey,
   type ObjectLike,
   type ObjectView,
   type OwnerReferenceLike,
+  resourceId,
   type ResourceType,
+  viewIndex,
   type ViewIndex,
 } from "@keelson/api";
 
@@ -74,7 +74,7 @@ export class OwnerGraph {
     return {
       state: "unknown",
       arrives: true,
-      why: `${apiVersionOf(type)} ${reference.kind} ${reference.name} may not be in the cache yet`,
+      why: `${formatApiVersion(type)} ${reference.kind} ${reference.name} may not be in the cache yet`,
     };
   }
 }

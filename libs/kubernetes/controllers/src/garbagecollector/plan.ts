@@ -1,10 +1,11 @@
 // Garbage collection: deletes dependents whose owners are all gone. With foreground deletion an owner waits for its
 // blocking dependents; with orphan deletion it first removes their references. Owners are identified by UID.
 import {
-  idlePlan,
-  keyOf,
   type Action,
   type EventNote,
+  idlePlan,
+  isTerminating,
+  keyOf,
   type ObjectLike,
   type ObjectView,
   type OwnerReferenceLike,
@@ -26,7 +27,7 @@ export function planGarbage(graph: OwnerGraph, view: ObjectView, key: string, co
   const node = graph.node(key);
   const object = node === undefined ? undefined : view.get(node.type, node.key);
   if (node === undefined || object === undefined) return idlePlan();
-  if (isBeingDeleted(object)) {
+  if (isTerminating(object)) {
     if (hasFinalizer(object, orphan)) return planOrphaning(graph, view, { node, object, context });
     return hasFinalizer(object, foreground) ? planForeground(graph, view, node, object) : idlePlan();
   }
@@ -71,7 +72,7 @@ function planOwned(graph: OwnerGraph, view: ObjectView, { node, object, owners }
     };
   }
   const dependents = graph.dependents(view, object.metadata?.uid ?? "");
-  const isCycle = dependents.some((each) => isBeingDeleted(each.object) && hasFinalizer(each.object, foreground));
+  const isCycle = dependents.some((each) => isTerminating(each.object) && hasFinalizer(each.object, foreground));
   if (waiting.length > 0 && isCycle && references.some(({ blockOwnerDeletion }) => blockOwnerDeletion === true)) {
     const open = references.map((reference) => ({ ...reference, blockOwnerDeletion: false }));
     return {
@@ -99,7 +100,7 @@ function misplaced(type: ResourceType, object: ObjectLike, reference: OwnerRefer
 
 /** The owner is being deleted in the foreground. That deletes all its dependents, including those it does not wait for. */
 function isDeletingDependents(owner: OwnerState): boolean {
-  return owner.state === "present" && isBeingDeleted(owner.object) && hasFinalizer(owner.object, foreground);
+  return owner.state === "present" && isTerminating(owner.object) && hasFinalizer(owner.object, foreground);
 }
 
 function inherited(object: ObjectLike): "Orphan" | "Foreground" | "Background" {
@@ -163,10 +164,6 @@ function planOrphaning(graph: OwnerGraph, view: ObjectView, { node, object, cont
 function dropFinalizer(type: ResourceType, object: ObjectLike, name: string): Action {
   const { finalizers = [] } = object.metadata ?? {};
   return patchMetadata(type, object, { finalizers: finalizers.filter((finalizer) => finalizer !== name) });
-}
-
-function isBeingDeleted(object: ObjectLike): boolean {
-  return (object.metadata?.deletionTimestamp ?? undefined) !== undefined;
 }
 
 function hasFinalizer(object: ObjectLike, name: string): boolean {

@@ -1,16 +1,16 @@
 // Job controller, triggered by Jobs and their pods, and the TTL-after-finished controller.
 import {
-  idlePlan,
-  parseTime,
-  resources,
-  trigger,
   type ControllerSpec,
+  idlePlan,
+  isTerminating,
   type ObjectView,
+  parseTime,
   type Plan,
   type PlanContext,
+  resources,
+  trigger,
 } from "@keelson/api";
 import { orphanPods } from "../shared/indexes.ts";
-import { isTerminating } from "../shared/pods.ts";
 import { podTrigger } from "../shared/triggers.ts";
 import { planJob } from "./plan.ts";
 import { trackedPods, trackingJobs } from "./tally.ts";

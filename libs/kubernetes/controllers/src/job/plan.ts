@@ -1,21 +1,22 @@
 // Job: runs pods until enough have succeeded or too many have failed. An interim condition (SuccessCriteriaMet,
 // FailureTarget) is set first, and the terminal one once no pod is running and every finished pod is counted.
 import {
-  formatTime,
-  parseTime,
-  idlePlan,
-  keyOf,
-  resources,
   type Action,
   type EventNote,
+  formatTime,
+  idlePlan,
+  isTerminating,
   type Job,
   type JobCondition,
   type JobStatus,
+  keyOf,
   type ObjectKey,
   type ObjectView,
+  parseTime,
   type Plan,
   type PlanContext,
   type Pod,
+  resources,
 } from "@keelson/api";
 import { burstReplicas, recheckMs } from "../limits.ts";
 import { eventAbout } from "../shared/events.ts";
@@ -23,7 +24,7 @@ import { candidatesOf } from "../shared/indexes.ts";
 import { selectorMatches } from "../shared/labels.ts";
 import { claim, controllerReferenceOf } from "../shared/owners.ts";
 import { deletePod, slowStart } from "../shared/pod-from-template.ts";
-import { createdMs, isActive, isReady, isStopping, isTerminating } from "../shared/pods.ts";
+import { createdMs, isActive, isReady, isStopping } from "../shared/pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
 import type { Facts } from "./facts.ts";
 import { waitsForTermination } from "./failure-policy.ts";

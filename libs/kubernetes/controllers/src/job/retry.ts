@@ -1,7 +1,7 @@
 // The backoff before a Job replaces a failed pod.
-import { parseTime, type Job, type PlanContext, type Pod } from "@keelson/api";
+import { isTerminating, type Job, parseTime, type PlanContext, type Pod } from "@keelson/api";
 import { backoffMs } from "@keelson/base";
-import { createdMs, isTerminating, podCondition } from "../shared/pods.ts";
+import { createdMs, podCondition } from "../shared/pods.ts";
 import { hasFailed, isTracked } from "./tally.ts";
 
 const retryBaseMs = 10_000;

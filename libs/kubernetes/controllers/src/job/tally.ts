@@ -1,9 +1,8 @@
 // Counts a Job's finished pods exactly once, although they may be deleted at any time. Each pod has a finalizer. Its
 // UID is first recorded in status.uncountedTerminatedPods, then the finalizer is removed, then the UID is moved into
 // the count. A crash between any two steps neither loses nor double-counts a pod.
-import { resources, viewIndex, type Action, type Job, type Pod } from "@keelson/api";
+import { type Action, isTerminating, type Job, type Pod, resources, viewIndex } from "@keelson/api";
 import { controllerReferenceOf } from "../shared/owners.ts";
-import { isTerminating } from "../shared/pods.ts";
 import { patchMetadata } from "../shared/update.ts";
 import { matchFailurePolicy, waitsForTermination } from "./failure-policy.ts";
 import { completionIndex } from "./indexes.ts";

@@ -1,15 +1,13 @@
 // Provisions and expands the volume of a claim with a local-path storage class.
 import {
+  type Action,
   classOfClaim,
   compareQuantity,
+  type EventNote,
   idlePlan,
   isFullyBound,
+  isTerminating,
   localPath,
-  quantityOf,
-  resources,
-  volumeAnnotations,
-  type Action,
-  type EventNote,
   type Node,
   type ObjectKey,
   type ObjectView,
@@ -17,11 +15,13 @@ import {
   type PersistentVolumeClaim,
   type Plan,
   type PlanContext,
+  quantityOf,
+  resources,
   type StorageClass,
+  volumeAnnotations,
 } from "@keelson/api";
 import { recheckMs } from "../limits.ts";
 import { eventAbout } from "../shared/events.ts";
-import { isTerminating } from "../shared/pods.ts";
 import { updateOf } from "../shared/update.ts";
 
 const claims = resources.persistentvolumeclaims;

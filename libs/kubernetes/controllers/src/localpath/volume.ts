@@ -2,14 +2,14 @@
 // deleting the data; if the node no longer exists, this controller does.
 import {
   idlePlan,
+  isTerminating,
   localPath,
-  resources,
-  volumeAnnotations,
   type ObjectKey,
   type ObjectView,
   type Plan,
+  resources,
+  volumeAnnotations,
 } from "@keelson/api";
-import { isTerminating } from "../shared/pods.ts";
 import { deleteVersion, updateOf } from "../shared/update.ts";
 
 const type = resources.persistentvolumes;

@@ -1,6 +1,5 @@
 // Namespace controller: reconciles on changes to a Namespace and, while it terminates, on deletions inside it.
-import { resources, trigger, type ControllerSpec } from "@keelson/api";
-import { isTerminating } from "../shared/pods.ts";
+import { type ControllerSpec, isTerminating, resources, trigger } from "@keelson/api";
 import { planNamespace, type NamespaceOptions } from "./plan.ts";
 
 export function namespaceController(options: NamespaceOptions): ControllerSpec {

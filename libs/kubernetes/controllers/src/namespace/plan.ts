@@ -1,26 +1,26 @@
 // Namespace deletion: deletes everything in a terminating namespace, then removes its finalizer. Remaining objects and
 // finalizers are reported in its conditions, to show why it is stuck in Terminating.
 import {
+  type Action,
   formatTime,
   idlePlan,
+  isTerminating,
   keyOf,
-  parseTime,
-  resourceId,
-  resources,
-  type Action,
   type Namespace,
   type NamespaceCondition,
   type NamespaceStatus,
   type ObjectKey,
   type ObjectLike,
   type ObjectView,
+  parseTime,
   type Plan,
   type PlanContext,
+  resourceId,
+  resources,
   type ResourceType,
 } from "@keelson/api";
 import { burstReplicas, namespaceGraceMs, namespaceWaitMaxMs } from "../limits.ts";
 import { sameJson } from "../shared/names.ts";
-import { isTerminating } from "../shared/pods.ts";
 import { withStatus } from "../shared/status.ts";
 
 const type = resources.namespaces;
@@ -56,7 +56,7 @@ function planDeletion(options: NamespaceOptions, view: ObjectView, namespace: Na
   // Delete pods first: until they have stopped they need their Secrets, and the policies that restrict them.
   const pods = content.filter(({ resource }) => resource === resources.pods);
   const deletions = (pods.length > 0 ? pods : content).flatMap(({ resource, items }) =>
-    items.filter((item) => !isBeingDeleted(item)).map((item) => ({ ...deletion(resource, item), dependsOn })),
+    items.filter((item) => !isTerminating(item)).map((item) => ({ ...deletion(resource, item), dependsOn })),
   );
   const count = content.reduce((sum, { items }) => sum + items.length, 0);
   if (deletions.length > 0) {
@@ -87,10 +87,6 @@ function planDeletion(options: NamespaceOptions, view: ObjectView, namespace: Na
     steps: [sweep(options.unwatched), sweep(options.watched), [finalize(namespace)]],
     why: "nothing is left in it: finalize",
   };
-}
-
-function isBeingDeleted(item: ObjectLike): boolean {
-  return (item.metadata?.deletionTimestamp ?? undefined) !== undefined;
 }
 
 function deletion(resource: ResourceType, item: ObjectLike): Action {

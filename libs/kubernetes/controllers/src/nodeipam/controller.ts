@@ -2,17 +2,17 @@
 // block twice. An allocation is first recorded in the plan's memory and written by the next plan, so that the block
 // stays reserved if the write's response is lost.
 import {
-  resources,
-  trigger,
   type Action,
   type ControllerSpec,
+  isTerminating,
   type Node,
   type ObjectView,
   type Plan,
   type PlanContext,
+  resources,
+  trigger,
 } from "@keelson/api";
 import { eventAbout } from "../shared/events.ts";
-import { isTerminating } from "../shared/pods.ts";
 import { blockAt, type Blocks, blocksWithin } from "./blocks.ts";
 
 export type NodeIpamOptions = {

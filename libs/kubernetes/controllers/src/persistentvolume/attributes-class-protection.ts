@@ -2,6 +2,7 @@
 import {
   type ControllerSpec,
   idlePlan,
+  isTerminating,
   keyOf,
   type ObjectKey,
   type ObjectView,
@@ -12,7 +13,6 @@ import {
   trigger,
   viewIndex,
 } from "@keelson/api";
-import { isTerminating } from "../shared/pods.ts";
 import { updateOf } from "../shared/update.ts";
 
 const finalizer = "kubernetes.io/vac-protection";

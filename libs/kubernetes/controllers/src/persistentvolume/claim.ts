@@ -1,27 +1,28 @@
 // Reconciles a claim: binds it to a volume or requests provisioning, and updates its status.
 import {
+  type Action,
   classOfClaim,
   defaultClass,
+  type EventNote,
   findVolume,
   idlePlan,
   isClaimedBy,
   isFullyBound,
-  resources,
-  unsuitability,
-  volumeAnnotations,
-  type Action,
-  type EventNote,
+  isTerminating,
   type ObjectKey,
   type ObjectView,
   type PersistentVolume,
   type PersistentVolumeClaim,
   type PersistentVolumeClaimStatus,
   type Plan,
+  resources,
   type StorageClass,
+  unsuitability,
+  volumeAnnotations,
 } from "@keelson/api";
 import { podsByClaim } from "../shared/claims.ts";
 import { eventAbout } from "../shared/events.ts";
-import { isFinished, isTerminating } from "../shared/pods.ts";
+import { isFinished } from "../shared/pods.ts";
 import { statusUpdate, withStatus } from "../shared/status.ts";
 import { updateOf } from "../shared/update.ts";
 

@@ -1,23 +1,23 @@
 // Generic ephemeral volumes: creates claims that are owned by one pod and deleted with it.
 import {
-  idlePlan,
-  keyOf,
-  resources,
-  trigger,
   type Action,
   type ControllerSpec,
   type EventNote,
+  idlePlan,
+  isTerminating,
+  keyOf,
   type ObjectKey,
   type ObjectView,
   type PersistentVolumeClaim,
   type Plan,
   type Pod,
+  resources,
+  trigger,
   type Volume,
 } from "@keelson/api";
 import { podsByClaim } from "../shared/claims.ts";
 import { eventAbout } from "../shared/events.ts";
 import { controllerReference, isControlledBy } from "../shared/owners.ts";
-import { isTerminating } from "../shared/pods.ts";
 
 const claims = resources.persistentvolumeclaims;
 

@@ -1,12 +1,11 @@
 // Storage object in use protection: a finalizer keeps a claim Terminating until no scheduled pod uses it, and a volume
 // until its claim is gone. A bound claim's condition `Unused` says since when no pod has used it.
 import {
+  type ControllerSpec,
   formatTime,
   idlePlan,
+  isTerminating,
   keyOf,
-  resources,
-  trigger,
-  type ControllerSpec,
   type ObjectKey,
   type ObjectLike,
   type ObjectView,
@@ -14,10 +13,11 @@ import {
   type Plan,
   type PlanContext,
   type Pod,
+  resources,
   type ResourceType,
+  trigger,
 } from "@keelson/api";
 import { claimsOf, podsByClaim } from "../shared/claims.ts";
-import { isTerminating } from "../shared/pods.ts";
 import { statusUpdate, withStatus } from "../shared/status.ts";
 import { updateOf } from "../shared/update.ts";
 

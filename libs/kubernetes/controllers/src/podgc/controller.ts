@@ -1,23 +1,24 @@
 // Pod garbage collector: force-deletes pods that no kubelet will finish. Those are pods whose node no longer exists, and
 // terminating pods that were never scheduled or whose node is marked out of service. It also limits the number of finished pods.
 import {
-  formatTime,
-  idlePlan,
-  resources,
-  trigger,
-  viewIndex,
   type Action,
   type ControllerSpec,
+  formatTime,
+  idlePlan,
+  isTerminating,
+  keyOf,
   type Node,
   type ObjectView,
   type Plan,
   type PlanContext,
   type Pod,
-  keyOf,
+  resources,
+  trigger,
+  viewIndex,
 } from "@keelson/api";
 import { finishedPodsCheckMs, finishedPodsMax, orphanQuarantineMs } from "../limits.ts";
 import { podsByNode } from "../shared/indexes.ts";
-import { createdMs, isFinished, isTerminating } from "../shared/pods.ts";
+import { createdMs, isFinished } from "../shared/pods.ts";
 
 /** The key for the limit on finished pods. A pod's key always has a slash. */
 const finishedKey = "finished";

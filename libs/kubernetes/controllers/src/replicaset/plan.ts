@@ -1,10 +1,11 @@
 // ReplicaSet and ReplicationController: keeps the desired number of pods, never writing more than the difference. Pods
 // are claimed by label and owner reference, created with slow start, and deleted least useful first.
 import {
-  idlePlan,
-  keyOf,
-  resources,
   type Action,
+  formatTime,
+  idlePlan,
+  isTerminating,
+  keyOf,
   type ObjectKey,
   type ObjectLike,
   type ObjectView,
@@ -15,14 +16,14 @@ import {
   type ReplicaSetCondition,
   type ReplicaSetStatus,
   type ReplicationController,
+  resources,
   type ResourceType,
-  formatTime,
   type Yielding,
 } from "@keelson/api";
 import { burstReplicas, burstFraction, censusPodsMin } from "../limits.ts";
 import { claim, controllerReferenceOf } from "../shared/owners.ts";
 import { createPod, deletePod, podFromTemplate, slowStart, type PodMaker } from "../shared/pod-from-template.ts";
-import { availableAtMs, isActive, isTerminating } from "../shared/pods.ts";
+import { availableAtMs, isActive } from "../shared/pods.ts";
 import { rejectionBackoffEndMs } from "../shared/rejected-pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
 import { filterYielding } from "../shared/yielding.ts";

@@ -6,6 +6,7 @@ import {
   controllerOf,
   idlePlan,
   isExtendedResourceClaim,
+  isTerminating,
   type ObjectKey,
   type ObjectView,
   type Plan,
@@ -14,7 +15,7 @@ import {
   type ResourceResourceClaim as ResourceClaim,
   resources,
 } from "@keelson/api";
-import { isFinished, isTerminating } from "../shared/pods.ts";
+import { isFinished } from "../shared/pods.ts";
 import { deleteVersion } from "../shared/update.ts";
 import { podClaimAnnotation } from "./pod-claims.ts";
 

@@ -13,6 +13,7 @@ import {
   poolKey,
   resources,
 } from "@keelson/api";
+import { counted } from "@keelson/base";
 import { taintRuleSettleMs } from "../limits.ts";
 import { isActive } from "../shared/pods.ts";
 import { statusUpdate, withStatus } from "../shared/status.ts";
@@ -121,8 +122,4 @@ function preview(rule: DeviceTaintRule, view: ObjectView, pending: Evictions): F
 function namespacesOf(evictions: Evictions): string {
   const { size } = new Set(evictions.values().map(({ namespace }) => namespace));
   return counted(size, size > 1 ? "different namespace" : "namespace");
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }

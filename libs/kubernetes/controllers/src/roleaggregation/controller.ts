@@ -1,19 +1,19 @@
 // ClusterRole aggregation: an aggregated role gets the rules of every role that matches one of its selectors.
 import {
-  idlePlan,
-  keyOf,
-  resources,
-  trigger,
   type ClusterRole,
   type ControllerSpec,
+  idlePlan,
+  isTerminating,
+  keyOf,
   type ObjectKey,
   type ObjectView,
   type Plan,
   type PolicyRule,
+  resources,
+  trigger,
 } from "@keelson/api";
 import { selectorMatches } from "../shared/labels.ts";
 import { sameJson } from "../shared/names.ts";
-import { isTerminating } from "../shared/pods.ts";
 import { updateOf } from "../shared/update.ts";
 
 const type = resources.clusterroles;

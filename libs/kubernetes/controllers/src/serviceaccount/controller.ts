@@ -1,17 +1,17 @@
 // Ensures that every active namespace has the `default` service account and the `kube-root-ca.crt` ConfigMap, which
 // pods mount next to their token. Both are recreated if deleted, and changes to the CA are reverted.
 import {
-  resources,
-  trigger,
   type Action,
   type ConfigMap,
   type ControllerSpec,
+  idlePlan,
+  isTerminating,
   type ObjectView,
   type Plan,
+  resources,
   type ServiceAccount,
-  idlePlan,
+  trigger,
 } from "@keelson/api";
-import { isTerminating } from "../shared/pods.ts";
 
 const defaultAccount = "default";
 const rootCaMap = "kube-root-ca.crt";

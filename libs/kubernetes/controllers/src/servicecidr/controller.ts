@@ -6,6 +6,7 @@ import {
   formatTime,
   idlePlan,
   isStrictlyWithin,
+  isTerminating,
   type ObjectView,
   parseTime,
   type Plan,
@@ -14,7 +15,6 @@ import {
   type ServiceCIDR,
   trigger,
 } from "@keelson/api";
-import { isTerminating } from "../shared/pods.ts";
 import { statusUpdate, withStatus } from "../shared/status.ts";
 import { updateOf } from "../shared/update.ts";
 

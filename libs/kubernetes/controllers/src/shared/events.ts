@@ -1,5 +1,5 @@
 // Events of controllers.
-import { apiVersionOf, type EventNote, type ObjectLike, type ResourceType } from "@keelson/api";
+import { type EventNote, formatApiVersion, type ObjectLike, type ResourceType } from "@keelson/api";
 
 /** An Event about `object`. */
 export function eventAbout(
@@ -9,7 +9,7 @@ export function eventAbout(
 ): EventNote {
   const { namespace, name, uid, resourceVersion } = object.metadata ?? {};
   return {
-    subject: { apiVersion: apiVersionOf(type), kind: type.kind, namespace, name: name ?? "", uid, resourceVersion },
+    subject: { apiVersion: formatApiVersion(type), kind: type.kind, namespace, name: name ?? "", uid, resourceVersion },
     type: note.type ?? "Normal",
     reason: note.reason,
     message: note.message,

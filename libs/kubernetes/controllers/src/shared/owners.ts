@@ -1,8 +1,8 @@
 // Owner references: finding an object's controller, adopting orphans that match a selector, and releasing objects that
 // no longer match.
 import {
-  apiVersionOf,
   type Action,
+  formatApiVersion,
   keyOf,
   type LabelSelector,
   type ObjectLike,
@@ -17,7 +17,7 @@ type Owned = ObjectLike & { readonly metadata: { readonly labels?: Readonly<Reco
 /** The reference that makes `owner` the controller of another object. */
 export function controllerReference(type: ResourceType, owner: ObjectLike): OwnerReferenceLike {
   return {
-    apiVersion: apiVersionOf(type),
+    apiVersion: formatApiVersion(type),
     kind: type.kind,
     name: owner.metadata?.name ?? "",
     uid: owner.metadata?.uid ?? "",

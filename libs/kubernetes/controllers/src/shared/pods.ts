@@ -1,5 +1,5 @@
 // Pod predicates and accessors shared by the controllers.
-import { parseTime, type Pod, type PodCondition } from "@keelson/api";
+import { isTerminating, parseTime, type Pod, type PodCondition } from "@keelson/api";
 
 /** Whether the pod counts towards replicas: it is neither finished nor terminating. */
 export function isActive(pod: Pod): boolean {
@@ -8,12 +8,6 @@ export function isActive(pod: Pod): boolean {
 
 export function isFinished(pod: Pod): boolean {
   return pod.status?.phase === "Succeeded" || pod.status?.phase === "Failed";
-}
-
-export function isTerminating(object: {
-  readonly metadata: { readonly deletionTimestamp?: string | undefined };
-}): boolean {
-  return object.metadata.deletionTimestamp !== undefined && object.metadata.deletionTimestamp !== null;
 }
 
 export function podCondition(pod: Pod, type: string): PodCondition | undefined {

@@ -2,6 +2,7 @@
 import {
   type Change,
   hasLabels,
+  isTerminating,
   keyOf,
   type Labels,
   type ObjectView,
@@ -12,7 +13,7 @@ import {
   type Yielding,
 } from "@keelson/api";
 import { bySelector, candidatePods, candidateSelectors, podsByLabel } from "./label-indexes.ts";
-import { isReady, isTerminating, isFinished } from "./pods.ts";
+import { isFinished, isReady } from "./pods.ts";
 import { forEachYielding } from "./yielding.ts";
 
 export type Backend = {

@@ -1,19 +1,19 @@
 // A StatefulSet's PersistentVolumeClaims. The retention policy is carried out through owner references: the garbage
 // collector deletes a claim with the StatefulSet (`whenDeleted`), or with a pod that is scaled away (`whenScaled`).
 import {
-  keyOf,
-  resources,
-  trigger,
-  viewIndex,
   type Action,
+  isTerminating,
+  keyOf,
   type ObjectView,
   type OwnerReferenceLike,
   type PersistentVolumeClaim,
   type Pod,
+  resources,
   type StatefulSet,
+  trigger,
+  viewIndex,
 } from "@keelson/api";
 import { controllerReference, patchOwners } from "../shared/owners.ts";
-import { isTerminating } from "../shared/pods.ts";
 
 const type = resources.persistentvolumeclaims;
 const ordinalSuffix = /-(0|[1-9]\d*)$/;

@@ -1,16 +1,17 @@
 // StatefulSet: manages pods with stable names. It scales up from the lowest ordinal and down from the highest, one at a
 // time unless podManagementPolicy is Parallel. Updates go from the highest ordinal down to the partition.
 import {
-  idlePlan,
-  resources,
-  scaledValue,
   type Action,
+  idlePlan,
+  isTerminating,
   type ObjectKey,
   type ObjectView,
   type Plan,
   type PlanContext,
   type Pod,
   type PodTemplateSpec,
+  resources,
+  scaledValue,
   type StatefulSet,
   type StatefulSetStatus,
 } from "@keelson/api";
@@ -18,7 +19,7 @@ import { burstReplicas } from "../limits.ts";
 import { candidatesOf } from "../shared/indexes.ts";
 import { claim, controllerReferenceOf } from "../shared/owners.ts";
 import { slowStart } from "../shared/pod-from-template.ts";
-import { availableAtMs, isFinished, isReady, isTerminating } from "../shared/pods.ts";
+import { availableAtMs, isFinished, isReady } from "../shared/pods.ts";
 import { claimRevisions, planHistory, revisionHashLabel, templateOf, type History } from "../shared/revisions.ts";
 import { replaceableAtMs } from "../shared/rejected-pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";

@@ -1,27 +1,28 @@
 // Taint eviction: deletes a pod whose node has a NoExecute taint, immediately or when its tolerationSeconds expire.
 // Removing the taint in time cancels the eviction.
 import {
-  formatTime,
-  idlePlan,
-  keyOf,
-  parseTime,
-  resources,
-  trigger,
   type Action,
   type ControllerSpec,
+  formatTime,
+  idlePlan,
+  isTerminating,
+  keyOf,
   type Node,
   type ObjectView,
+  parseTime,
   type Plan,
   type PlanContext,
   type Pod,
+  resources,
   type Taint,
-  type Toleration,
   tolerates,
+  type Toleration,
+  trigger,
 } from "@keelson/api";
 import { eventAbout } from "../shared/events.ts";
 import { podsByNode } from "../shared/indexes.ts";
 import { sameJson } from "../shared/names.ts";
-import { createdMs, isTerminating, podCondition } from "../shared/pods.ts";
+import { createdMs, podCondition } from "../shared/pods.ts";
 
 const lostNodeTaints: ReadonlySet<string> = new Set(["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"]);
 export const unreachableTaint: Taint = { key: "node.kubernetes.io/unreachable", effect: "NoExecute" };

@@ -2,6 +2,7 @@
 // it advances with the machine's uptime, catches up slowly after downtime, and is never ahead of the wall clock.
 import { uptime } from "node:os";
 import { writeWhole } from "@keelson/adapters/whole-file";
+import { jsonFields } from "@keelson/base";
 import { textOf } from "../certificates.ts";
 import { dayMs } from "../x509.ts";
 
@@ -35,10 +36,6 @@ export function steadyNow(file: string, wallMs: number, firstMs: number): number
 }
 
 function parse(text: string | undefined): SteadyTime | undefined {
-  try {
-    const time = JSON.parse(text ?? "") as SteadyTime;
-    return Number.isFinite(time.steadyMs + time.uptimeMs) ? time : undefined;
-  } catch {
-    return undefined; // missing or damaged: it starts over
-  }
+  const time = jsonFields(text) as SteadyTime;
+  return Number.isFinite(time.steadyMs + time.uptimeMs) ? time : undefined;
 }

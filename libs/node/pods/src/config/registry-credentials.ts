@@ -1,7 +1,7 @@
 // Selects registry credentials from a pod's image pull secrets. The secrets hold Docker configs, keyed by a host, a
 // URL, a host with a path, or a host name with wildcards.
 import { isJsonObject, type Secret } from "@keelson/api";
-import { decodeBase64Loose, text } from "@keelson/base";
+import { decodeBase64Loose, jsonFields, text } from "@keelson/base";
 
 export type RegistryCredential = {
   readonly username: string;
@@ -68,7 +68,7 @@ function addressOf(image: string): string {
 
 function entriesOf({ type, data = {} }: Secret): readonly Entry[] {
   const key = type === "kubernetes.io/dockercfg" ? ".dockercfg" : ".dockerconfigjson";
-  const parsed = parse(data[key] ?? "");
+  const parsed = jsonFields(decoded(data[key] ?? ""));
   const logins = key === ".dockercfg" ? parsed : recordIn(parsed, "auths");
   return Object.entries(logins).flatMap(([address, value]) => {
     const login = loginIn(value);
@@ -124,15 +124,6 @@ function loginIn(value: unknown): RegistryCredential | undefined {
     identityToken: field("identitytoken"),
   };
   return login.username === "" && login.identityToken === "" ? undefined : login;
-}
-
-function parse(base64: string): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(decoded(base64));
-    return isJsonObject(value) ? value : {};
-  } catch {
-    return {}; // a malformed secret provides no credentials
-  }
 }
 
 function decoded(base64: string): string {

@@ -1,6 +1,6 @@
 // Finds the run of a container that `kubectl logs --previous` shows: the one in its status's `lastState`.
-import type { Pod } from "@keelson/api";
-import { initContainers, isTerminalPhase, isTerminating, mainContainers, restartsAfter } from "../pod-spec.ts";
+import { isTerminating, type Pod } from "@keelson/api";
+import { initContainers, isTerminalPhase, mainContainers, restartsAfter } from "../pod-spec.ts";
 import type { RuntimeContainer } from "../runtime-view.ts";
 
 /** The run's attempt number; undefined if there is none. While a restart is pending, it is the newest run itself. */

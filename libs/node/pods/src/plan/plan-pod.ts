@@ -1,7 +1,7 @@
 // The core of the kubelet: computes a pod's next actions from its spec, the runtime's state and the worker's memory.
 // Pure and level-triggered: it never assumes that an earlier action was executed, so a restarted kubelet that finds a
 // pod's containers running adopts them and does nothing.
-import type { Container, Pod } from "@keelson/api";
+import { type Container, isTerminating, type Pod } from "@keelson/api";
 import { deadContainersKept, resizeRetryMs } from "../limits.ts";
 import { isPermanentlyTerminated } from "../ended.ts";
 import { imageState, postStartState, setupRetryAtMs, type PodMemory } from "../memory.ts";
@@ -11,11 +11,10 @@ import {
   initContainers,
   isSidecar,
   isTerminalPhase,
-  isTerminating,
   mainContainers,
   policyOf,
-  restartsAfter,
   pullPolicy,
+  restartsAfter,
   specHash,
 } from "../pod-spec.ts";
 import { resizeOf, type ResizeVerdict } from "../resources/resize.ts";

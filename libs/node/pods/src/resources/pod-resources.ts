@@ -1,6 +1,6 @@
 // The requests and limits of a whole pod, as its status reports them.
-import { formatQuantity, parseQuantity } from "@keelson/api";
-import type { Container, Pod, PodStatus, Quantity, ResourceRequirements } from "@keelson/api";
+import { addQuantity, formatQuantity, parseQuantity } from "@keelson/api";
+import { type Container, type Pod, type PodStatus, type Quantity, type ResourceRequirements } from "@keelson/api";
 import { initContainers, isSidecar, mainContainers } from "../pod-spec.ts";
 
 type List = "requests" | "limits";
@@ -46,7 +46,7 @@ function totals(pod: Pod, list: List): Resources {
     const amountOf = (container: Container): Quantity | undefined => quantity(container.resources?.[list]?.[name]);
     const whole = quantity(resources?.[list]?.[name]);
     if (whole === undefined && list === "limits" && !containers.every(amountOf)) return undefined;
-    return sum(
+    return addQuantity(
       whole ?? containersTotal(pod, (container) => amountOf(container) ?? zero),
       quantity(overhead[name]) ?? zero,
     );
@@ -58,11 +58,11 @@ function containersTotal(pod: Pod, amountOf: (container: Container) => Quantity)
   let sidecars = zero;
   let largestInitStep = zero;
   for (const container of initContainers(pod)) {
-    const step = sum(sidecars, amountOf(container));
+    const step = addQuantity(sidecars, amountOf(container));
     largestInitStep = larger(largestInitStep, step);
     if (isSidecar(container)) sidecars = step;
   }
-  return larger(mainContainers(pod).map(amountOf).reduce(sum, sidecars), largestInitStep);
+  return larger(mainContainers(pod).map(amountOf).reduce(addQuantity, sidecars), largestInitStep);
 }
 
 function namesIn(all: readonly (ResourceRequirements | undefined)[], list: List): readonly string[] {
@@ -87,10 +87,6 @@ function hasAny(record: object): boolean {
 
 function quantity(text: string | number | undefined): Quantity | undefined {
   return text === undefined ? undefined : parseQuantity(String(text));
-}
-
-function sum(a: Quantity, b: Quantity): Quantity {
-  return { nanos: a.nanos + b.nanos, format: a.nanos === 0n ? b.format : a.format };
 }
 
 function larger(a: Quantity, b: Quantity): Quantity {

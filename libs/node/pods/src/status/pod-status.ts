@@ -1,13 +1,14 @@
 // The status a kubelet reports: phase, conditions, addresses, one entry per container. Pure: previous transition
 // times are kept as long as a condition does not change.
 import {
-  formatTime,
-  qosClassOf,
   type Container,
   type ContainerStatus,
+  formatTime,
+  isTerminating,
   type Pod,
   type PodCondition,
   type PodStatus,
+  qosClassOf,
 } from "@keelson/api";
 import { activeDeadlineMs, startMs } from "../plan/plan-pod.ts";
 import type { PodMemory, Verdict } from "../memory.ts";
@@ -17,7 +18,6 @@ import {
   initContainers,
   isSidecar,
   isTerminalPhase,
-  isTerminating,
   mainContainers,
   restartsAfter,
 } from "../pod-spec.ts";

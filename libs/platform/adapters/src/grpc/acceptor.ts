@@ -10,6 +10,7 @@ import type { RpcTraffic, ServerTls } from "@keelson/ports";
 import { plainSerial } from "../identity/revocation-list.ts";
 import type { ConnectionBudget } from "../node/connection-budget.ts";
 import { clientCertificateOf } from "../identity/client-certificate.ts";
+import { splitAddress } from "../node/health-server.ts";
 import { chainLengthMax, prefaceTimeoutMs } from "./limits.ts";
 
 export interface Acceptor {
@@ -204,8 +205,9 @@ async function listen(server: Server, address: string): Promise<void> {
 }
 
 async function bind(server: Server, address: string): Promise<void> {
+  const [host, port] = splitAddress(address);
   if (address.startsWith("unix:")) server.listen({ path: unixPath(address) });
-  else server.listen({ ...splitHostPort(address), backlog: 1024 });
+  else server.listen({ host, port, backlog: 1024 });
   await once(server, "listening");
 }
 
@@ -224,12 +226,6 @@ async function isStale(path: string): Promise<boolean> {
 
 function unixPath(address: string): string {
   return address.replace(/^unix:(\/\/(?=\/))?/, "");
-}
-
-function splitHostPort(address: string): { host: string; port: number } {
-  const colon = address.lastIndexOf(":");
-  const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
-  return { host: host === "" ? "0.0.0.0" : host, port: Number(address.slice(colon + 1)) };
 }
 
 function boundAddress(server: Server, asked: string): string {

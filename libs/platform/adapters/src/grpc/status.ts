@@ -1,4 +1,5 @@
 // gRPC's use of HTTP/2 headers: response headers, trailers, status messages and timeouts, as in "gRPC over HTTP2".
+import { tryDecodePercent } from "@keelson/base";
 import { HeaderList } from "@keelson/http2";
 import type { RpcStatusCode } from "@keelson/ports";
 import { timerMsMax } from "./limits.ts";
@@ -45,11 +46,7 @@ function encodeStatusText(text: string): string {
 
 /** Decodes `grpc-message`; invalid percent-encoding is left as it is. */
 export function decodeStatusText(encoded: string): string {
-  try {
-    return decodeURIComponent(encoded);
-  } catch {
-    return encoded; // the protocol forbids failing here
-  }
+  return tryDecodePercent(encoded) ?? encoded;
 }
 
 const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 };

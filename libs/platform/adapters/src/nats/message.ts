@@ -1,4 +1,5 @@
 // NATS messages in the form of the EventBus port, decoded lazily.
+import { isRecord, jsonFields } from "@keelson/base";
 import type { BusMessage, PublishAck, ReplayMessage } from "@keelson/ports";
 import type { Msg } from "nats";
 
@@ -81,17 +82,11 @@ export function parsePublishAck(message: BusMessage): PublishAck {
 
 /** An object, empty when the bytes are not one. */
 export function parseJson(data: Uint8Array): Readonly<Record<string, unknown>> {
-  try {
-    return objectOf(JSON.parse(decoder.decode(data))) ?? {};
-  } catch {
-    return {}; // whatever is not JSON has no fields
-  }
+  return jsonFields(decoder.decode(data));
 }
 
 export function objectOf(value: unknown): Readonly<Record<string, unknown>> | undefined {
-  return typeof value === "object" && value !== null && !Array.isArray(value)
-    ? (value as Readonly<Record<string, unknown>>)
-    : undefined;
+  return isRecord(value) ? value : undefined;
 }
 
 /** Empty for anything but text. */

@@ -5,7 +5,7 @@
 import { readFileSync, readlinkSync } from "node:fs";
 import type { Lifeline, Lifelines, OnBeat } from "@keelson/ports";
 import { get } from "../http/node-http.ts";
-import { type LifelineFollowers, lifelinePath } from "./health-server.ts";
+import { type LifelineFollowers, lifelinePath, splitAddress } from "./health-server.ts";
 
 /** Timeout for connecting and receiving the boot id. */
 const answerLimitMs = 1_000;
@@ -67,7 +67,7 @@ class Held {
   #hold(): void {
     let first: Sign = "unknown";
     let over = false;
-    const [host, port] = parts(this.#lifeline.address);
+    const [host, port] = splitAddress(this.#lifeline.address);
     const request = get({ host, port, path: `${lifelinePath}?beats`, agent: false }, (response) => {
       let told = "";
       response.setEncoding("utf8");
@@ -108,9 +108,4 @@ class Held {
     } else if (sign === "same") this.#hold(); // the connection broke: reconnect to see who is there now
     else this.#timer = setTimeout(() => this.#hold(), retryMs).unref();
   }
-}
-
-function parts(address: string): [host: string, port: number] {
-  const colon = address.lastIndexOf(":");
-  return [address.slice(0, colon).replace(/^\[|\]$/g, ""), Number(address.slice(colon + 1))];
 }

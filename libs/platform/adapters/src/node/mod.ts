@@ -21,7 +21,7 @@ export { type MainOptions, productVersion, runMain } from "./run-main.ts";
 export { createNodeSecrets } from "./secrets.ts";
 export { journalVariable, stderrIsJournal, takeServiceManager } from "./service-manager.ts";
 export { startGcTuning } from "../memory/gc-tuning.ts";
-export { readTextFile } from "./text-file.ts";
+export { readTextFile, tryReadText } from "./text-file.ts";
 export { writeWhole } from "./whole-file.ts";
 export { sha256Hex } from "./sha256.ts";
 export { commandLineOf } from "./command-line.ts";

@@ -1,4 +1,4 @@
-// Reads small text files that users provide: certificates, kubeconfigs, configuration.
+// Reads small text files: certificates, kubeconfigs, configuration, and those of /proc.
 import { readFileSync } from "node:fs";
 import { AppError, lossyDocumentText, messageOf } from "@keelson/base";
 
@@ -8,5 +8,14 @@ export function readTextFile(path: string): string {
     return lossyDocumentText(readFileSync(path));
   } catch (error) {
     throw new AppError("file.unreadable", `cannot read ${path}: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+/** The text of a file of ours or of the kernel. Undefined if it cannot be read, as when its process has exited. */
+export function tryReadText(path: string): string | undefined {
+  try {
+    return readFileSync(path, "utf8");
+  } catch {
+    return undefined;
   }
 }

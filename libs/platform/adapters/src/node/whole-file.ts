@@ -1,15 +1,16 @@
 // Atomic file writes, so that a cluster's configuration survives a full disk or a crash. Code behind the Disk port has
 // `writeAtomically` in `@keelson/process`.
-import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { syncDirectorySync } from "./directories.ts";
+import { tryReadText } from "./text-file.ts";
 
 /**
  * Atomically replaces a file that only its owner may read, creating its directory. Does nothing if the contents are
  * unchanged. The new contents survive a power cut; with `sync: false`, a power cut can leave the file empty.
  */
 export function writeWhole(path: string, text: string, { sync = true }: { readonly sync?: boolean } = {}): void {
-  if (textOf(path) === text) return;
+  if (tryReadText(path) === text) return;
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   const draft = `${path}.new`;
   writeFileSync(draft, text, { mode: 0o600 });
@@ -37,13 +38,5 @@ function syncFile(path: string): void {
     fsyncSync(descriptor);
   } finally {
     closeSync(descriptor);
-  }
-}
-
-function textOf(path: string): string | undefined {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return undefined; // there is none yet
   }
 }

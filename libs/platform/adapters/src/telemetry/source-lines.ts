@@ -1,7 +1,8 @@
 // Maps stack traces of bundled programs (libs/installer/supervisor/src/bundles) to the sources. Node would load a source map at
 // every start; here only the first logged error pays for it.
-import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { tryParseJson } from "@keelson/base";
+import { tryReadText } from "../node/text-file.ts";
 
 /**
  * A file next to each bundle, with two numbers per line of the bundle: the source file, counted from one, and the line
@@ -22,17 +23,9 @@ export function namingSources(stack: string | undefined): string | undefined {
 }
 
 function sourceOf(file: string, line: number): string | undefined {
-  if (!tables.has(file)) tables.set(file, readTable(file));
+  if (!tables.has(file)) tables.set(file, tryParseJson(tryReadText(`${file}.lines`)) as SourceLines | undefined);
   const table = tables.get(file);
   const at = 2 * (line - 1);
   const source = table?.sources[(table.lines[at] ?? 0) - 1];
   return source === undefined ? undefined : `${join(dirname(file), source)}:${table?.lines[at + 1]}`;
-}
-
-function readTable(file: string): SourceLines | undefined {
-  try {
-    return JSON.parse(readFileSync(`${file}.lines`, "utf8")) as SourceLines;
-  } catch {
-    return undefined; // no bundle of ours
-  }
 }

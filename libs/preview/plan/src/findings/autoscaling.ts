@@ -1,11 +1,12 @@
 // Caveats about autoscalers: those of pods did not run, and those of nodes had a stand-in.
 import { resources } from "@keelson/api";
+import { counted } from "@keelson/base";
 import { addedNodesMax, nodeProvisionMs } from "../limits.ts";
 import { idOf, refOf } from "../names.ts";
 import type { Caveat, ObjectRef } from "../report.ts";
 import { canSchedule } from "../simulation/control-plane.ts";
 import type { Simulation } from "../simulation/simulate.ts";
-import { counted, listed, nameOf } from "../wording.ts";
+import { listed, nameOf } from "../wording.ts";
 import { about, notKnown, when } from "./caveat-phrases.ts";
 
 type Facts = { readonly simulation: Simulation; readonly touched: readonly ObjectRef[]; readonly hasPending: boolean };

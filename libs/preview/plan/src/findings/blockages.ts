@@ -1,11 +1,12 @@
 // What stands in the way of a change: quotas and admission, disruption budgets, finalizers, lost nodes and failed Jobs.
 import { conditionOf, isDrainable, isTerminating, resources, stringAt, textAt } from "@keelson/api";
+import { counted } from "@keelson/base";
 import { isActive } from "@keelson/controllers";
 import { idOf, refOf } from "../names.ts";
 import type { Blockage, ObjectRef } from "../report.ts";
 import type { RefusedCreate } from "../simulation/refused-creates.ts";
 import type { Simulation } from "../simulation/simulate.ts";
-import { counted, listed } from "../wording.ts";
+import { listed } from "../wording.ts";
 import { type Workload, workloadOf } from "./workloads.ts";
 
 /** `touched` has the ids of what the change writes, and of the workloads whose pods it changes. */

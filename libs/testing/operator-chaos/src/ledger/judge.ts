@@ -1,8 +1,8 @@
 // Compares requests with the log, in both directions: each request had the effect that its response stated, and each
 // change has a request. It also replays the log for the workloads' invariants. It is pure.
-import { type JsonObject, objectsAt, textAt } from "@keelson/api";
+import { isTerminating, type JsonObject, objectsAt, textAt } from "@keelson/api";
 import type { LedgerChange, LedgerFinding, LedgerRequest, LedgerRule, Transition } from "./contract.ts";
-import { isTerminating, type LogState, type Workload } from "./workloads/workload.ts";
+import { type LogState, type Workload } from "./workloads/workload.ts";
 import { resourceVersionOf } from "./writer.ts";
 
 export type Evidence = {

@@ -21,7 +21,7 @@ export function createFetchRecorder({
     if (keys === undefined) return;
     keySets.set(issuer, `sha256:${sha256(JSON.stringify(keys))}`);
     const info = metrics.gauge(`${prefix}_key_set_info`, "Hash of the keys that were last fetched from an issuer.");
-    info.clear?.();
+    info.clear();
     for (const [known, hash] of keySets) info.set(1, { jwt_issuer_hash: known, hash });
   };
 }

@@ -1,6 +1,6 @@
 // Action: creates and starts a container with its environment, mounts and user, then runs its postStart hook.
 import type { Container, LifecycleHandler } from "@keelson/api";
-import { AppError, messageOf } from "@keelson/base";
+import { messageOf, messageOfAppError } from "@keelson/base";
 import {
   needsImageUser,
   containerConfig,
@@ -45,17 +45,17 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   };
   const insecure = securityProblem(pod, container);
   if (insecure !== undefined) return fail("CreateContainerConfigError", insecure);
-  const inputs = await variablesAndMounts(world, host, action).catch(problemOf);
+  const inputs = await variablesAndMounts(world, host, action).catch(messageOfAppError);
   if (typeof inputs === "string") return fail("CreateContainerConfigError", inputs);
   const devices =
     extendedLimits(container).length === 0
       ? []
-      : await world.work.withoutPermit(() => world.devices.prepare(pod, container)).catch(problemOf);
+      : await world.work.withoutPermit(() => world.devices.prepare(pod, container)).catch(messageOfAppError);
   if (typeof devices === "string") return fail("CreateContainerConfigError", devices);
   const claimed =
     container.resources?.claims === undefined && pod.status?.extendedResourceClaimStatus === undefined
       ? []
-      : await world.work.withoutPermit(() => world.claims.cdiDevices(pod, container)).catch(problemOf);
+      : await world.work.withoutPermit(() => world.claims.cdiDevices(pod, container)).catch(messageOfAppError);
   if (typeof claimed === "string") return fail("CreateContainerConfigError", claimed);
   const imageUser = needsImageUser(pod, container)
     ? await world.runtime.imageUser(imageRef)
@@ -66,9 +66,9 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   const targetId = target === undefined ? undefined : runningContainer(host.runtimePod(), target)?.id;
   if (target !== undefined && targetId === undefined)
     return fail("CreateContainerError", `unable to find target container "${target}"`);
-  const hostIds = await hostIdsOf(world, pod).catch(problemOf);
+  const hostIds = await hostIdsOf(world, pod).catch(messageOfAppError);
   if (typeof hostIds === "string") return fail("CreateContainerConfigError", hostIds);
-  const cpus = await world.cpus?.assign(pod, container).catch(problemOf);
+  const cpus = await world.cpus?.assign(pod, container).catch(messageOfAppError);
   if (typeof cpus === "string") return fail("CreateContainerConfigError", cpus);
   const attemptOfSandbox = host.runtimePod().sandboxes[0]?.attempt ?? 0;
   const sandbox = sandboxConfig({ ...world.sandboxes, pod, attempt: attemptOfSandbox, hostIds });
@@ -127,11 +127,6 @@ async function makeLogDirectory(world: ExecutorWorld, host: ExecutorHost, contai
   if (logRoot === "" || (await world.features()).needsLogDirectory !== true) return;
   const { namespace = "", name = "", uid = "" } = host.pod.metadata ?? {};
   await world.disk.makeDirectory(`${podLogDirectory(logRoot, { namespace, name, uid })}/${container.name}`);
-}
-
-function problemOf(error: unknown): string {
-  if (error instanceof AppError) return error.message;
-  throw error;
 }
 
 /** A string says what is missing. Throws AppError if the API or a file cannot be read. */

@@ -1,14 +1,7 @@
 // Action: stops a container gracefully. The preStop hook and the wait for traffic to drain run concurrently; then the
 // container gets its stop signal and the remaining grace period.
-import type { Pod } from "@keelson/api";
-import {
-  isTerminating,
-  preStopChanged,
-  runningContainer,
-  stopRequested,
-  stopFailed,
-  type PodAction,
-} from "@keelson/pods";
+import { isTerminating, type Pod } from "@keelson/api";
+import { type PodAction, preStopChanged, runningContainer, stopFailed, stopRequested } from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-errors.ts";
 import { graceMinSeconds, lastClientsMaxMs } from "../../limits.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";

@@ -1,7 +1,7 @@
 // ResourceQuotas with every resource name and every scope. Each life has a namespace of its own. No controller runs
 // meanwhile, so the quotas show what admission has charged. At the end, the controller counts them from scratch.
 import { setTimeout as sleep } from "node:timers/promises";
-import { type JsonObject, objectAt, objectsAt, qualifiedResource, stringAt } from "@keelson/api";
+import { type JsonObject, objectAt, objectsAt, resourceId, stringAt } from "@keelson/api";
 import { must } from "@keelson/base";
 import { readEnums } from "../../enums.ts";
 import { nameIn, pathOf } from "../../requests.ts";
@@ -112,7 +112,7 @@ function scenarioOf(lives: Readonly<Record<string, Life>>, setting: Setting): Sc
 async function objectCounts(observer: Observer): Promise<void> {
   const { namespace } = observer;
   const subjects = loadSubjects().filter(({ kind }) => kind.namespaced && kind.verbs.includes("list"));
-  const names = [...countedNames, ...subjects.map(({ kind }) => `count/${qualifiedResource(kind)}`)];
+  const names = [...countedNames, ...subjects.map(({ kind }) => `count/${resourceId(kind)}`)];
   await createQuotas(observer, namespace, { quotas: [{ name: "all", names }] });
   for (const [index, subject] of subjects.entries()) {
     // The versions of one kind need different names.

@@ -1,7 +1,8 @@
 // The strategy of ControllerRevision.
 import type { ControllerRevision } from "../../gen/apps-v1.ts";
-import { controllerOf, parseApiVersion, qualifiedResource } from "../../object/kube-object.ts";
+import { controllerOf, parseApiVersion } from "../../object/kube-object.ts";
 import { isJsonObject } from "../../object/json.ts";
+import { resourceId } from "../../plan/resource-type.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, none, printer } from "../../tables/printer.ts";
 import type { Problems } from "../../validation/problems.ts";
@@ -12,7 +13,7 @@ const controllerRevisionPrinter = printer<ControllerRevision>(
     const owner = controllerOf(revision);
     const group = owner === undefined ? "" : (parseApiVersion(owner.apiVersion)?.group ?? "");
     const controller =
-      owner === undefined ? none : `${qualifiedResource({ group, resource: owner.kind.toLowerCase() })}/${owner.name}`;
+      owner === undefined ? none : `${resourceId({ group, resource: owner.kind.toLowerCase() })}/${owner.name}`;
     return [nameOf(revision), controller, revision.revision, ageOf(revision, nowMs)];
   },
 );

@@ -1,6 +1,6 @@
 // The strategy of IPAddress.
 import type { IPAddress } from "../../gen/networking-v1.ts";
-import { qualifiedResource } from "../../object/kube-object.ts";
+import { resourceId } from "../../plan/resource-type.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, none, printer } from "../../tables/printer.ts";
 import { canonicalIpProblems } from "../../validation/addresses.ts";
@@ -8,7 +8,7 @@ import { dnsSubdomainProblems, pathSegmentProblems } from "../../validation/name
 
 const ipAddressPrinter = printer<IPAddress>(["Name", "ParentRef", "Age"], (address, nowMs) => {
   const { group = "", resource = "", namespace = "", name = "" } = address.spec?.parentRef ?? {};
-  const place = [qualifiedResource({ group, resource }).toLowerCase(), namespace, name];
+  const place = [resourceId({ group, resource }).toLowerCase(), namespace, name];
   const parent = address.spec?.parentRef === undefined ? none : place.filter((part) => part !== "").join("/");
   return [nameOf(address), parent, ageOf(address, nowMs)];
 });

@@ -1,6 +1,6 @@
 // The strategy of StorageVersionMigration.
 import type { StorageVersionMigration } from "../../gen/storagemigration-v1.ts";
-import { qualifiedResource } from "../../object/kube-object.ts";
+import { resourceId } from "../../plan/resource-type.ts";
 import { clientMetadata } from "../../strategies/status-update.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { nameOf, printer } from "../../tables/printer.ts";
@@ -13,7 +13,7 @@ const storageVersionMigrationPrinter = printer<StorageVersionMigration>(["Name",
   const status = (migration.status?.conditions ?? []).findLast(
     (condition) => condition.status === "True" && ["Running", "Failed", "Succeeded"].includes(condition.type),
   );
-  return [nameOf(migration), qualifiedResource({ group, resource }), status?.type ?? "Unknown"];
+  return [nameOf(migration), resourceId({ group, resource }), status?.type ?? "Unknown"];
 });
 
 export const storageVersionMigrationStrategy = defineStrategy<StorageVersionMigration>({

@@ -10,9 +10,9 @@ import {
   stringAt,
   stringsAt,
 } from "@keelson/api";
+import { counted } from "@keelson/base";
 import { valueAt } from "@keelson/history";
 import { isBuiltIn } from "../../cluster/snapshot.ts";
-import { counted } from "../../wording.ts";
 import { assumptions } from "../assumptions.ts";
 import type { Moment } from "../moment.ts";
 import type { Context, Difference, Rule } from "../rule.ts";

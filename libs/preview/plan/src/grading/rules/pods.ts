@@ -1,9 +1,10 @@
 // Grades what the simulation saw happen: to pods, to the endpoints of Services, to nodes, and to the change's own writes.
 import { type Node, objectsAt, type Pod, stringAt } from "@keelson/api";
+import { counted } from "@keelson/base";
 import { isActive, isReady } from "@keelson/controllers";
 import { containersOf } from "@keelson/findings";
 import { idOf, refOf } from "../../names.ts";
-import { counted, outageText, podText } from "../../wording.ts";
+import { outageText, podText } from "../../wording.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
 
 const controlPlaneLabel = "node-role.kubernetes.io/control-plane";

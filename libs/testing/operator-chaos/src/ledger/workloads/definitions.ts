@@ -1,7 +1,7 @@
 // Installs and deletes one CustomResourceDefinition over and over, while its objects are created under the same names.
 // A clean-up that an API server began for one installation must not touch the objects of the next.
-import { resources, type ResourceType } from "@keelson/api";
-import { isTerminating, type Workload } from "./workload.ts";
+import { isTerminating, resources, type ResourceType } from "@keelson/api";
+import { type Workload } from "./workload.ts";
 
 const crds = resources.customresourcedefinitions;
 const custom: ResourceType = {

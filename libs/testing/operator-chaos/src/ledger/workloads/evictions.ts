@@ -1,8 +1,8 @@
 // Evicts pods whose readiness keeps changing. The eviction of a ready pod takes exactly one disruption from the budget.
 // The writers also act as the kubelet and the disruption controller. The pods have no node, so they are removed at once.
-import { type JsonObject, numberAt, objectsAt, resources, textAt } from "@keelson/api";
+import { isTerminating, type JsonObject, numberAt, objectsAt, resources, textAt } from "@keelson/api";
 import type { Reply, Writer } from "../writer.ts";
-import { isTerminating, type Workload } from "./workload.ts";
+import { type Workload } from "./workload.ts";
 
 const { pods, poddisruptionbudgets: budgets } = resources;
 const labels = { workload: "evictions" };

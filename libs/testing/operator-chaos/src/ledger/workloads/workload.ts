@@ -1,5 +1,5 @@
 // A workload is one kind of traffic with its invariants. The names of its objects begin with its own name.
-import { type JsonObject, textAt } from "@keelson/api";
+import { type JsonObject } from "@keelson/api";
 import type { Transition } from "../contract.ts";
 import type { Writer } from "../writer.ts";
 
@@ -23,7 +23,3 @@ export type Workload = {
   /** Describes the violations that the responses alone prove. */
   readonly violationsSeen?: () => readonly string[];
 };
-
-export function isTerminating(object: JsonObject): boolean {
-  return textAt(object, "metadata", "deletionTimestamp") !== "";
-}
