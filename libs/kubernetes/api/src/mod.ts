@@ -210,6 +210,25 @@ export {
 export { wireGuardKeyAnnotation } from "./wireguard.ts";
 export { nodeNetworkSigner, nodeNetworkUsers } from "./tokens/node-network-users.ts";
 
+// failover: the lease and the fence of pods that must never run twice
+export type { Fence, FenceLease, FenceWitness } from "./failover/fence-annotations.ts";
+export { fenceAnnotations, fenceLeaseOf, fenceOf, proposedWitnessesOf } from "./failover/fence-annotations.ts";
+export type { ClaimedStorage } from "./failover/fence-obstacle.ts";
+export {
+  asksForFence,
+  claimsToFence,
+  detachRevokesAccess,
+  failoverAnnotation,
+  fenceObstacle,
+} from "./failover/fence-obstacle.ts";
+export {
+  canRenewFenceLease,
+  chooseFenceWitnesses,
+  fenceLeaseMs,
+  fenceWaitMs,
+  hasFenceConsent,
+} from "./failover/fence-quorum.ts";
+
 // volumes: matching claims to volumes, and default classes
 export { isFullyBound, volumeAnnotations } from "./volumes/annotations.ts";
 export type { CsiVolumeId, Sha256Hex } from "./volumes/csi-names.ts";
