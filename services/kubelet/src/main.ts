@@ -6,6 +6,7 @@ import { memorySettings, tuneProgram } from "@keelson/adapters/memory";
 import { createOwnCertificates, newPodKey } from "@keelson/adapters/own-certificates";
 import {
   createNodeFileTree,
+  createNodeIcmpEcho,
   createNodeNetProbe,
   createNodePrograms,
   createNodeSecrets,
@@ -63,6 +64,7 @@ await runMain({
         netProbe: createNodeNetProbe(),
         files,
         programs: createNodePrograms(),
+        icmpEcho: createNodeIcmpEcho(),
         newPodKey,
         sha256: sha256Hex,
         machine,

@@ -2,3 +2,4 @@
 export { parseKubeletConfig } from "./config.ts";
 export type { KubeletService } from "./service.ts";
 export { createKubeletService } from "./service.ts";
+export type { FenceKernel } from "./fence/contract.ts";

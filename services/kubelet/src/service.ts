@@ -9,6 +9,7 @@ import {
   createInformers,
   meterHttpClient,
   type ApiClient,
+  type EventRecorder,
   type Informer,
   type Informers,
 } from "@keelson/control";
@@ -25,6 +26,8 @@ import { describeFailure } from "./cri/rpc-errors.ts";
 import { RuntimeCache } from "./cri/runtime-cache.ts";
 import { RuntimeClient } from "./cri/runtime-client.ts";
 import { checkRuntime, retryUntilDone, waitForRuntime } from "./cri/runtime-health.ts";
+import { NftKernel } from "./fence/nft-kernel.ts";
+import { NodeFence } from "./fence/node-fence.ts";
 import { podsAtWorkMax, parallelPullsMax } from "./limits.ts";
 import type { LogShipper } from "./logs/log-shipper.ts";
 import { shipLogs } from "./logs/ship-logs.ts";
@@ -76,6 +79,7 @@ class Kubelet implements KubeletService {
   #parts: NodeParts | undefined;
   #providers: readonly ProviderConfig[] = [];
   #manager: PodManager | undefined;
+  #fence: NodeFence | undefined;
   #shippers: readonly LogShipper[] = [];
   #api: HttpListener | undefined;
   #node: Node | undefined;
@@ -151,6 +155,7 @@ class Kubelet implements KubeletService {
 
   async stop(): Promise<void> {
     if (this.extraStopMs > 0) await this.#stopPodsIfHostStops();
+    if (!this.#isShuttingDown) await this.#fence?.withdraw();
     const stopped = this.#world.scope.stop();
     // Cancel calls in flight, which would delay shutdown. The runtime finishes what they started.
     this.#channel.close();
@@ -196,6 +201,8 @@ class Kubelet implements KubeletService {
     });
     this.#manager = this.#createManager(runtimeName, cgroupDriver);
     await retryUntilDone(this.#world, "list the runtime", () => this.#cache.relist());
+    await retryUntilDone(this.#world, "read the record of fenced pods", async () => await this.#fence?.load());
+    this.#fence?.start(scope);
     const nodeMetrics = this.#createNodeMetrics(cgroupDriver);
     await retryUntilDone(this.#world, "serve the kubelet's API", () => this.#serveApi(nodeMetrics));
     if (scope.stopped) return;
@@ -286,8 +293,10 @@ class Kubelet implements KubeletService {
       runtimeName === "hollow"
         ? simulatedNode({ ...own, clock, cache: this.#cache, nodeName: this.#nodeName, runtime: this.#runtime })
         : this.#realNode({ ...own, cgroupDriver, randomness, events });
+    this.#fence = this.#createFence(this.#parts, events);
     const executor = {
       ...this.#parts,
+      fence: this.#fence,
       runtime: this.#runtime,
       client,
       clock,
@@ -317,6 +326,25 @@ class Kubelet implements KubeletService {
     };
     const pods = { executor, cache: this.#cache, runtimeName, hostIps: this.#hostIps, node: () => this.#node };
     return new PodManager(pods, this.#pods);
+  }
+
+  #createFence({ sharesMachine }: NodeParts, events: EventRecorder): NodeFence | undefined {
+    const world = { ...this.#world, logger: this.#world.telemetry.logger, nodeName: this.#nodeName };
+    const kernel = world.fenceKernel ?? (sharesMachine ? undefined : new NftKernel(world));
+    if (kernel === undefined) return undefined;
+    return new NodeFence({
+      ...world,
+      kernel,
+      events,
+      client: this.#client,
+      prng: createPrng(toHex(world.entropy.bytes(8))),
+      rootDir: this.#config.rootDir,
+      nodes: this.informers.of<Node>(resources.nodes, { fieldSelector: `metadata.name=${this.#nodeName}` }),
+      pods: this.#pods,
+      runtime: this.#runtime,
+      cache: this.#cache,
+      evict: (uid, verdict) => this.#manager?.evict(uid, verdict),
+    });
   }
 
   #credentialProviders(prng: Prng): CredentialProviders | undefined {

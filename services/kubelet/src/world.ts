@@ -9,6 +9,7 @@ import type {
   HttpClient,
   HttpListenOptions,
   HttpServer,
+  IcmpEcho,
   NetProbe,
   NewPodKey,
   OwnedScope,
@@ -20,6 +21,7 @@ import type {
 import type { ClientConfig } from "@keelson/control";
 import type { Machine } from "@keelson/pods";
 import type { ZPages } from "@keelson/process";
+import type { FenceKernel } from "./fence/contract.ts";
 import type { InterfaceAddresses } from "./node/other-addresses.ts";
 
 export type KubeletWorld = {
@@ -50,6 +52,10 @@ export type KubeletWorld = {
   readonly interfaces?: () => InterfaceAddresses;
   /** What this machine's proxy knows of the other nodes. Without it, the kubelet reports no loss. */
   readonly avoidance?: Avoidance | undefined;
+  /** Asks other nodes to renew the lease of fenced pods. Simulated nodes need none. */
+  readonly icmpEcho?: IcmpEcho;
+  /** Takes the place of nftables and ICMP. Without it, a simulated node fences no pods. */
+  readonly fenceKernel?: FenceKernel | undefined;
   /** /statusz, /flagz and /configz. */
   readonly zPages?: ZPages | undefined;
 };

@@ -14,6 +14,8 @@ export const batchMs = 20;
 export const rewriteMs = 10 * 60_000;
 /** Interval of the check for new pod sandboxes while a NetworkPolicy exists. A new pod is closed until it is found. */
 export const sandboxPollMs = 50;
+/** Interval of the check whether the last stamp for a node has expired, while its fence waits for that. */
+export const consentPollMs = 100;
 /** Peers that one `wg set` changes, which keeps its arguments far below the kernel's limit. */
 export const peersPerCommandMax = 200;
 /** A CNI state file that stays empty this long is not being written. */

@@ -1,10 +1,9 @@
 // What the pod network says on its Node: the condition NetworkUnavailable=False, which removes the taint that keeps pods off
-// the node, and its WireGuard key.
-import { formatTime, resources, type Node, podNetworkReadyReason, wireGuardKeyAnnotation } from "@keelson/api";
+// the node, and annotations such as its WireGuard key.
+import { formatTime, resources, type Node, podNetworkReadyReason } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
-import { publicKeyOf } from "./node.ts";
 
 const type = "NetworkUnavailable";
 const reason = podNetworkReadyReason;
@@ -25,10 +24,14 @@ export async function reportNetwork(client: ApiClient, clock: Clock, node: Node)
   await patchStatus(client, node, { status: { conditions: [condition] } });
 }
 
-/** Undefined withdraws it. Writes nothing when the Node says so already. */
-export async function publishKey(client: ApiClient, node: Node, publicKey: string | undefined): Promise<void> {
-  if (publicKeyOf(node) === publicKey) return;
-  await patchStatus(client, node, { metadata: { annotations: { [wireGuardKeyAnnotation]: publicKey ?? null } } });
+/** An undefined value removes the annotation. Writes nothing when the Node says so already. */
+export async function annotateNode(
+  client: ApiClient,
+  node: Node | undefined,
+  { name, value }: { readonly name: string; readonly value: string | undefined },
+): Promise<void> {
+  if (node === undefined || node.metadata.annotations?.[name] === value) return;
+  await patchStatus(client, node, { metadata: { annotations: { [name]: value ?? null } } });
 }
 
 /** The only write that the pod network is allowed. It can also change annotations. */

@@ -1,5 +1,7 @@
 // Reads a Node's pod CIDRs and addresses.
 import {
+  fenceAnnotations,
+  fenceWitnessLabels,
   formatCidr,
   ipFamily,
   parseCidr,
@@ -87,19 +89,33 @@ export function firstAddress(podCidr: string): string {
 /** The fields of a Node that this program uses, without those that the kubelet updates frequently. */
 export function usedFieldsOfNode(node: Node): Node {
   const { metadata, spec, status } = node;
-  const publicKey = publicKeyOf(node);
-  const conditions = (status?.conditions ?? []).filter(({ type }) => type === "NetworkUnavailable");
+  const annotations = entriesAmong(metadata?.annotations, [wireGuardKeyAnnotation, ...Object.values(fenceAnnotations)]);
+  const labels = entriesAmong(metadata?.labels, fenceWitnessLabels);
+  const conditions = (status?.conditions ?? []).flatMap((condition) => {
+    if (condition.type === "Ready") return { type: condition.type, status: condition.status };
+    return condition.type === "NetworkUnavailable" ? condition : [];
+  });
   return {
     metadata: {
       name: metadata?.name,
       uid: metadata?.uid,
       creationTimestamp: metadata?.creationTimestamp,
       resourceVersion: metadata?.resourceVersion,
-      ...(publicKey !== undefined && { annotations: { [wireGuardKeyAnnotation]: publicKey } }),
+      ...(annotations !== undefined && { annotations }),
+      ...(labels !== undefined && { labels }),
     },
     spec: { podCIDR: spec?.podCIDR, podCIDRs: spec?.podCIDRs },
     status: { addresses: status?.addresses, conditions },
   };
+}
+
+/** Undefined if there are none. */
+function entriesAmong(
+  all: Readonly<Record<string, string>> | undefined,
+  names: readonly string[],
+): Record<string, string> | undefined {
+  const entries = Object.entries(all ?? {}).filter(([name]) => names.includes(name));
+  return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
 /** False for an update that does not change the fields that `usedFields` selects. */

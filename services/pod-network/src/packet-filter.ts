@@ -7,7 +7,7 @@ import { ownTransaction } from "@keelson/process";
 import { resyncMs, rewriteMs } from "./limits.ts";
 import { run } from "./machine/run.ts";
 
-const tables = { 4: "ip keelson-pods", 6: "ip6 keelson-pods" } as const;
+export const podTables = { 4: "ip keelson-pods", 6: "ip6 keelson-pods" } as const;
 
 /** By chain: denied by ingress or egress policies, or sent with a spoofed source address (`borrowed`). */
 export type DroppedPackets = { readonly ingress: number; readonly egress: number; readonly borrowed: number };
@@ -31,7 +31,7 @@ export class PacketFilter {
   dropped = noPackets;
 
   constructor(programs: Programs, clock: Clock, family: Family) {
-    this.#table = tables[family];
+    this.#table = podTables[family];
     this.#programs = programs;
     this.#clock = clock;
   }
@@ -102,8 +102,9 @@ function withoutCounts(listing: string): string {
 }
 
 /** Removes the tables, regardless of which process created them. */
-export async function removeTable(programs: Programs): Promise<void> {
+export async function removeTables(programs: Programs, names: readonly string[]): Promise<void> {
   const present = (await run(programs, "nft", ["list", "tables"])).split("\n");
-  for (const table of Object.values(tables))
-    if (present.includes(`table ${table}`)) await run(programs, "nft", ["delete", "table", ...table.split(" ")]);
+  for (const table of names)
+    if (present.includes(`table ${table}`))
+      await run(programs, "nft", ["-f", "-"], ownTransaction(`delete table ${table}\n`));
 }

@@ -1,15 +1,17 @@
 // The pod network of one node, as concurrent reconcilers: routes to other nodes' pods, host ports, the packet filter, and
 // the CNI configuration with the Node's condition. The last waits for the packet filter, so that no pod starts before
 // policies can be enforced.
-import { type IpFamily, isStrictlyWithin, resources, type Node } from "@keelson/api";
+import { type IpFamily, isStrictlyWithin, resources, type Node, wireGuardKeyAnnotation } from "@keelson/api";
 import { AppError, createPrng, toHex } from "@keelson/base";
-import { podTable } from "@keelson/netrules";
+import { podTable, witnessTableName } from "@keelson/netrules";
 import type { Clock, Disk, Entropy, OwnedScope, Programs, Scope, Telemetry } from "@keelson/ports";
 import { createInformers, type ApiClient, type Informer, type Informers } from "@keelson/control";
 import { monitorNftables, type Service } from "@keelson/process";
 import { cniConfig } from "./cni-config.ts";
 import { CniFile } from "./cni-file.ts";
 import type { PodNetworkConfig } from "./config.ts";
+import { nftWitness } from "./fence/nft-witness.ts";
+import { Witness } from "./fence/witness.ts";
 import { HostPorts } from "./host-ports.ts";
 import { hostPortsResyncMs, resyncMs, sandboxPollMs } from "./limits.ts";
 import { PodFlows } from "./machine/flows.ts";
@@ -33,7 +35,7 @@ import {
   type OtherNode,
   type PodCidrs,
 } from "./node.ts";
-import { publishKey, reportNetwork } from "./node-condition.ts";
+import { annotateNode, reportNetwork } from "./node-condition.ts";
 import { PacketFilter } from "./packet-filter.ts";
 import { wantedPeers } from "./peers.ts";
 import { PolicyView } from "./policy-view.ts";
@@ -74,6 +76,7 @@ class PodNetwork implements Service {
   readonly #rules: Reconciler;
   readonly #cni: Reconciler;
   readonly #hostPorts: Reconciler;
+  readonly #witness: Witness;
   /** The pod CIDRs for which the packet filter is in place. Pods get addresses from no others. */
   #filtered: readonly string[] = [];
   /** Whether the WireGuard link is there; undefined until this process has set it up or removed it. */
@@ -113,6 +116,13 @@ class PodNetwork implements Service {
       if (differs(change, (node) => [node.spec, node.status, publicKeyOf(node)]))
         for (const one of this.#reconcilers()) one.wake();
     });
+    this.#witness = new Witness({
+      ...common,
+      client,
+      kernel: nftWitness(programs),
+      nodeName: this.#nodeName,
+      nodes: this.#nodes,
+    });
     this.#policiesChanged = new Wakeup(clock);
     this.#policies = new PolicyView(this.#informers, () => {
       this.#rules.wake();
@@ -143,6 +153,7 @@ class PodNetwork implements Service {
       // Keep the previous routes and rules until the informers have synced; a partial view would break traffic.
       await this.#informers.synced();
       for (const one of this.#reconcilers()) scope.run("reconcile", () => one.run(scope));
+      if (!scope.stopped) this.#witness.start(scope);
       await this.#followSandboxes();
     });
     return Promise.resolve();
@@ -163,6 +174,7 @@ class PodNetwork implements Service {
     const { logger } = telemetry;
     const filters = Object.values(this.#filters);
     const onChange = (table: string): void => {
+      if (table === witnessTableName) this.#witness.repair();
       const filter = filters.find((one) => one.table === table);
       if (filter === undefined) return;
       logger.log("warn", "another program changed the pod packet filter; rewriting it", { table });
@@ -240,8 +252,7 @@ class PodNetwork implements Service {
   async #keepRoutes(): Promise<void> {
     const { client } = this.#world;
     const publicKey = await (this.#config.encryption === undefined ? this.#routeInClearText() : this.#routeEncrypted());
-    const node = this.#nodes.get(this.#nodeName);
-    if (node !== undefined) await publishKey(client, node, publicKey);
+    await annotateNode(client, this.#nodes.get(this.#nodeName), { name: wireGuardKeyAnnotation, value: publicKey });
   }
 
   async #routeInClearText(): Promise<undefined> {

@@ -226,6 +226,7 @@ export {
   chooseFenceWitnesses,
   fenceLeaseMs,
   fenceWaitMs,
+  fenceWitnessLabels,
   hasFenceConsent,
 } from "./failover/fence-quorum.ts";
 

@@ -19,6 +19,7 @@ import type { RuntimeClient } from "../cri/runtime-client.ts";
 import type { PodDevices } from "../devices/contract.ts";
 import type { KubeletMetrics } from "../metrics/kubelet-metrics.ts";
 import type { PodClaims } from "../dra/contract.ts";
+import type { PodFence } from "../fence/contract.ts";
 import type { Prober } from "../prober/contract.ts";
 import type { LastClients } from "../prober/drain.ts";
 import type { PodVolumes } from "../volumes/contract.ts";
@@ -49,6 +50,8 @@ export type ExecutorWorld = {
   readonly cgroups: PodCgroups;
   /** Undefined unless the CPU policy is static. */
   readonly cpus?: CpuManager | undefined;
+  /** Undefined on a node that fences no pods. */
+  readonly fence?: PodFence | undefined;
   /** Why this node does not support the pod, if it does not. */
   readonly unsupportedReason: (pod: Pod, hasUserNamespaces: boolean) => string | undefined;
   /** The host IDs of the user namespace of the pod with this UID; undefined on a simulated node. */

@@ -75,10 +75,11 @@ export class ProbeRunner {
     while (!scope.stopped && this.#isRunning(running.id)) {
       // A pod that is being stopped gets its whole grace period.
       if (kind === "liveness" && isTerminating(this.#host.pod)) return;
-      const isDue = this.#mayProbe(target);
+      const isDue = this.#mayProbe(target) && !this.#isPaused();
       if (isDue) {
         const result = await this.#probe(target);
         if (scope.stopped || !this.#isRunning(running.id)) return;
+        if (result.passed !== true && this.#isPaused()) continue;
         target.count.add(result.passed);
         this.#reportResult(target, result);
         const before = state;
@@ -107,6 +108,11 @@ export class ProbeRunner {
   #mayProbe({ container, running, kind }: Target): boolean {
     if (kind === "startup" || container.startupProbe === undefined) return true;
     return this.#memory().probes.get(running.id)?.started === true;
+  }
+
+  /** A container must not be restarted because its node's fence holds its traffic back. */
+  #isPaused(): boolean {
+    return this.#world.fence?.isPaused(this.#host.pod.metadata?.uid ?? "") === true;
   }
 
   #remember({ kind, running }: Target, verdict: { readonly passing: boolean; readonly restart?: boolean }): void {

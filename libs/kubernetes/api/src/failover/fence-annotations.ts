@@ -1,8 +1,8 @@
 // The state of fenced failover, which is all in annotations of Nodes, so that a Node's resourceVersion decides every race.
 // docs/workloads/failover.md has the protocol. A node can write any text there, so a malformed value reads as absent.
-import { ipFamily } from "@keelson/base";
+import { ipFamily, tryParseJson } from "@keelson/base";
 import type { Node } from "../gen/core-v1.ts";
-import { isJsonObject, type JsonValue } from "../object/json.ts";
+import { isJsonObject } from "../object/json.ts";
 
 export const fenceAnnotations = {
   /** A `FenceLease`, written by the node's kubelet. It does not change while there is a `fence`. */
@@ -60,14 +60,9 @@ export function fenceConsentOf(witness: Annotated, nodeName: string): string | u
   return typeof id === "string" ? id : undefined;
 }
 
-function jsonAnnotation(node: Annotated, name: string): JsonValue | undefined {
+function jsonAnnotation(node: Annotated, name: string): unknown {
   const text = node?.metadata.annotations?.[name];
-  if (text === undefined) return undefined;
-  try {
-    return JSON.parse(text) as JsonValue;
-  } catch {
-    return undefined; // malformed
-  }
+  return text === undefined ? undefined : tryParseJson(text);
 }
 
 function isLeasedPod(pod: unknown): boolean {

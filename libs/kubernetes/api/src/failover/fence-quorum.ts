@@ -14,6 +14,9 @@ const witnessesMax = 5;
 const controlPlaneLabel = "node-role.kubernetes.io/control-plane";
 const zoneLabel = "topology.kubernetes.io/zone";
 
+/** The labels of Nodes that `chooseFenceWitnesses` reads. */
+export const fenceWitnessLabels: readonly string[] = [controlPlaneLabel, zoneLabel];
+
 /** Whether the witnesses for which `agrees` is true can renew a lease. */
 export function canRenewFenceLease(
   witnesses: readonly FenceWitness[],

@@ -92,6 +92,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   const span = spanOf(world, host, "start container", container);
   let created: string;
   try {
+    await world.fence?.beforeStart(pod.metadata?.uid ?? "");
     await makeLogDirectory(world, host, container);
     created = await world.runtime.createContainer(
       action.sandboxId,
