@@ -26,9 +26,13 @@ it("takes each family from dual-stack nodes, and leaves out those without pods o
 });
 
 it("tells a new address from a heartbeat", () => {
-  const before = node("a", ["10.244.1.0/24"], ["172.30.0.11"]);
-  const beat: Node = { ...before, status: { ...before.status, conditions: [{ type: "Ready", status: "True" }] } };
-  const moved = node("a", ["10.244.1.0/24"], ["172.30.0.12"]);
+  const reporting = (address: string, lastHeartbeatTime: string): Node => {
+    const { status, ...rest } = node("a", ["10.244.1.0/24"], [address]);
+    return { ...rest, status: { ...status, conditions: [{ type: "Ready", status: "True", lastHeartbeatTime }] } };
+  };
+  const before = reporting("172.30.0.11", "2025-01-01T00:00:00Z");
+  const beat = reporting("172.30.0.11", "2025-01-01T00:05:00Z");
+  const moved = reporting("172.30.0.12", "2025-01-01T00:00:00Z");
   const isNews = (object: Node): boolean =>
     differs(
       { kind: "updated", key: "a", object, previous: before, revision: 1 },
