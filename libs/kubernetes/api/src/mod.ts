@@ -207,6 +207,7 @@ export {
   unreachableReasons,
   WitnessRing,
 } from "./node-loss.ts";
+export { formatHolderPod, holderPodAnnotation, holderPodOf, type PodIdentity } from "./lease-holder.ts";
 export { wireGuardKeyAnnotation } from "./wireguard.ts";
 export { nodeNetworkSigner, nodeNetworkUsers } from "./tokens/node-network-users.ts";
 

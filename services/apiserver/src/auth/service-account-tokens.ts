@@ -122,8 +122,10 @@ async function checkClaims(
     extra[`authentication.kubernetes.io/${kind}-name`] = [stringAt(bound, "name")];
     if (uid !== "") extra[`authentication.kubernetes.io/${kind}-uid`] = [uid];
   }
+  const pod = childAt(own, "pod");
   return {
     ok: true,
+    pod: pod && { namespace, name: stringAt(pod, "name"), uid: stringAt(pod, "uid") },
     user: serviceAccountUser(namespace, name, stringAt(account, "uid"), extra),
     audiences: audiences.filter((audience) => given.includes(audience)),
   };

@@ -30,7 +30,7 @@ export function statusOf(error: unknown, { info }: RequestContext): FailureStatu
     case "http.bad-fence":
       return badRequest(error.message);
     case "store.fenced":
-      return conflict(info, info.name, "the client no longer holds its leader lease");
+      return conflict(info, info.name, "the client no longer holds its leader lease, or its pod has ended");
     case "store.reset":
       return conflict(info, info.name, error.message);
     case "store.uncertain":

@@ -34,7 +34,7 @@ async function authenticateAndAudit(parts: FilterParts, unknown: RequestContext)
   // Streams are cheap to open and to cancel, so a client without an identity has to pay for a connection each time.
   if ((!identity.ok || identity.user.name === anonymous.name) && unknown.settings.closesUnauthenticated)
     unknown.response.closeHttp2Connection?.();
-  const context = identity.ok ? { ...unknown, user: identity.user } : unknown;
+  const context = identity.ok ? { ...unknown, user: identity.user, pod: identity.pod } : unknown;
   const about = { isAuthenticated: identity.ok, isLongRunning: isLongRunning(context.info) };
   const audited = parts.auditor === undefined ? { context } : await parts.auditor.begin(context, about);
   return identity.ok ? audited : { context: audited.context, refusal: unauthorized() };

@@ -4,6 +4,7 @@ import type { Reservations } from "../allocation/reservations.ts";
 import type { ServiceAllocator } from "../allocation/service-allocator.ts";
 import type { HooksOf, KindHooks } from "../rest/kind-hooks.ts";
 import { certificateSigningRequestHooks } from "./certificates/certificate-signing-request.ts";
+import { leaseHooks } from "./coordination/lease.ts";
 import { persistentVolumeHooks } from "./core/persistent-volume.ts";
 import { podHooks } from "./core/pod.ts";
 import { secretHooks, type SecretParts } from "./core/secret.ts";
@@ -27,6 +28,7 @@ export function createHooks(parts: HooksParts): HooksOf {
     ["events.events.k8s.io", { ignoresPropagation: true }],
     ["ipaddresses.networking.k8s.io", { sharesRevisions: true }],
     ["jobs.batch", { defaultPropagationWarning: orphanedPodsWarning }],
+    ["leases.coordination.k8s.io", leaseHooks],
     ["persistentvolumeclaims", returnsDeleted],
     ["persistentvolumes", persistentVolumeHooks],
     ["pods", podHooks],

@@ -2,7 +2,7 @@
 import { AppError, strictText, tryDecodePercent } from "@keelson/base";
 import type { WriteCause } from "@keelson/etcd-client";
 import type { HttpRequest, HttpResponse, Span } from "@keelson/ports";
-import type { FailureStatus } from "@keelson/api";
+import type { FailureStatus, PodIdentity } from "@keelson/api";
 import type { AuditTrail } from "@keelson/audit";
 import { type Attributes, parseRevision, type Query, type RequestInfo, type UserInfo } from "@keelson/rest";
 import { commandLengthMax, whyLengthMax } from "../limits.ts";
@@ -18,6 +18,8 @@ export type RequestContext = {
   readonly user: UserInfo;
   /** The name of the authenticated user, if that one impersonates `user`. */
   readonly impersonator?: string;
+  /** The pod whose service account token the request has, whomever it impersonates. */
+  readonly pod?: PodIdentity | undefined;
   /** Also returned in the Audit-ID response header. */
   readonly auditId: string;
   readonly span: Span;
