@@ -1,7 +1,7 @@
 // Flags of keelson-controller-manager, with upstream's names and defaults where they have the same meaning. Upstream
 // flags that have no effect here are accepted with a warning.
 import { leaderFlags, parseLeaderFlags, type LeaderConfig } from "@keelson/control";
-import type { AutoscalerOptions, LoadBalancerOptions, NodeIpamOptions } from "@keelson/controllers";
+import type { AutoscalerOptions, DefaultFailover, LoadBalancerOptions, NodeIpamOptions } from "@keelson/controllers";
 import { type ComponentDescription, flagsHelp, type FlagSpec, flagTexts } from "@keelson/process";
 import { autoscalerFlags, readAutoscalerFlags } from "./autoscaler-flags.ts";
 import { controllerManagerConfigz } from "./configz.ts";
@@ -50,6 +50,12 @@ const spec = {
     default: true,
     help: "replace pods that may safely run twice as soon as the loss of their node is confirmed; off without the controller taint-eviction, or with a longer --pod-eviction-timeout than the default",
   },
+  "default-failover": {
+    kind: "string",
+    oneOf: ["none", "fence"],
+    default: "none",
+    help: "with fence, every pod that may not run twice and can be fenced gets the annotation keelson.dev/failover=fence, unless it has its own",
+  },
   "root-ca-file": {
     kind: "string",
     default: undefined,
@@ -88,6 +94,7 @@ export type ControllerManagerConfig = LeaderConfig & {
   readonly nodes: { readonly monitorGraceMs: number; readonly startupGraceMs: number };
   readonly podEvictionTimeoutMs: number;
   readonly evictsFromLostNodes: boolean;
+  readonly defaultFailover: DefaultFailover;
   readonly rootCaFile: string | undefined;
   readonly signing: SigningConfig;
   readonly autoscaling: AutoscalerOptions;
@@ -143,6 +150,7 @@ export function parseControllerManagerConfig(
       values["evict-from-lost-nodes"] &&
       chosen.includes("taint-eviction") &&
       values["pod-eviction-timeout"] <= podEvictionTimeoutMs,
+    defaultFailover: values["default-failover"] as DefaultFailover,
     rootCaFile: values["root-ca-file"],
     signing: readSigningFlags(values, []),
     autoscaling: readAutoscalerFlags(values, []),

@@ -13,6 +13,7 @@ import {
   claimProtectionController,
   cronJobController,
   daemonSetController,
+  type DefaultFailover,
   deploymentController,
   deviceTaintEvictionController,
   disruptionController,
@@ -24,11 +25,13 @@ import {
   type HmacSha256,
   horizontalPodAutoscaler,
   jobController,
+  leaseReleaseController,
   loadBalancerController,
   type LoadBalancerOptions,
   localPathProvisioner,
   lostNodeEvictionController,
   namespaceController,
+  nodeFenceController,
   nodeIpamController,
   type NodeIpamOptions,
   nodeLifecycleController,
@@ -36,6 +39,7 @@ import {
   nodeLossController,
   persistentVolumeBinder,
   podCertificateRequestCleaner,
+  podFailoverController,
   podGarbageCollector,
   replicaSetController,
   replicationController,
@@ -67,6 +71,7 @@ export type ControllerSettings = {
   readonly disabledAddOns: readonly string[];
   readonly podEvictionTimeoutMs?: number;
   readonly evictsFromLostNodes?: boolean;
+  readonly defaultFailover?: DefaultFailover;
   /** Undefined if this process does not allocate pod CIDRs. */
   readonly nodeIpam: NodeIpamOptions | undefined;
   /** If undefined, the bootstrap signer does not run. */
@@ -92,6 +97,9 @@ const catalogue: Readonly<Record<string, (settings: ControllerSettings) => Contr
   "node-loss": () => nodeLossController,
   "lost-node-eviction": ({ evictsFromLostNodes }) =>
     evictsFromLostNodes === false ? undefined : lostNodeEvictionController,
+  "node-fence": () => nodeFenceController,
+  "pod-failover": ({ defaultFailover }) => podFailoverController(defaultFailover ?? "none"),
+  "lease-release": () => leaseReleaseController,
   "taint-eviction": ({ podEvictionTimeoutMs: timeoutMs }) =>
     timeoutMs === undefined ? taintEvictionController : taintEvictionWithTimeout(timeoutMs),
   "pod-garbage-collector": () => podGarbageCollector,

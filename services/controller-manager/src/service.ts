@@ -55,6 +55,7 @@ export function prepareControllers(
     nodes: config.nodes,
     podEvictionTimeoutMs: config.podEvictionTimeoutMs,
     evictsFromLostNodes: config.evictsFromLostNodes,
+    defaultFailover: config.defaultFailover,
     rootCa: world.rootCa,
     signing: { authorities: world.authorities ?? new Map(), validMs: config.signing.validMs },
     mayAsk: new AccessReviews({ ...tools, clock, logger: telemetry.logger, scope: world.scope }).mayAsk,

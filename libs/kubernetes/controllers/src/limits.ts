@@ -28,6 +28,12 @@ export const othersRecheckMs = 5_000;
 export const suspectAnswerMs = 2_000;
 /** A fault is at least this old when the control plane acts on it: the time that witnesses wait, less their leeway. */
 export const lossEvidenceMs = 3_000;
+/** How long the kubelet of a silent node that no witness misses has to withdraw a fence. */
+export const unreportedFenceMs = 10_000;
+/** How long a running pod's node has to declare it as fenced, before the pod is told that it will not fail over. */
+export const fenceDeclarationMs = 30_000;
+/** How often a pod that cannot be fenced is considered for the default failover again. */
+export const podFailoverRecheckMs = 60_000;
 /** A node's Lease is overdue after this share of its duration: one and a half of the intervals between renewals. */
 export const leaseOverdueShare = 3 / 8;
 /** An evicted pod that does not terminate is dropped from disruptedPods after this long, as upstream. */

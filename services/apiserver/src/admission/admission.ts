@@ -105,6 +105,7 @@ export type AdmissionPlugin = {
     | "ExpressionCheck"
     | "ReservedNames"
     | "EndpointAddresses"
+    | "FailoverChecks"
     | "FieldEffects";
   readonly mutate?: (request: AdmissionRequest) => Promise<Outcome<KubeObject>> | Outcome<KubeObject>;
   readonly validate?: (request: AdmissionRequest) => Promise<FailureStatus | undefined> | FailureStatus | undefined;

@@ -20,6 +20,7 @@ import { type PodSecurityConfig, readAdmissionFile } from "./config-file.ts";
 import { defaultIngressClass, defaultStorageClass } from "./default-classes.ts";
 import { deviceChecks } from "./device-checks.ts";
 import { expressionCheck } from "./expression-check.ts";
+import { failoverChecks } from "./failover-checks.ts";
 import { fieldEffects } from "./field-effects.ts";
 import type { AdmissionConfig } from "./flags.ts";
 import { limitRanger } from "./limit-ranger.ts";
@@ -162,6 +163,7 @@ export function admissionPlugins({
     expressionCheck,
     reservedNames,
     endpointAddresses(config),
+    failoverChecks(lookup),
     fieldEffects(lookup),
   ];
   return [...always, ...all.filter((plugin) => config.admission.plugins.has(plugin.name))];

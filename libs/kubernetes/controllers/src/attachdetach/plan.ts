@@ -7,7 +7,9 @@
 import {
   type Action,
   type CsiVolumeId,
+  detachRevokesAccess,
   type EventNote,
+  fenceOf,
   idlePlan,
   isTerminating,
   keyOf,
@@ -41,7 +43,13 @@ type Placement = {
   readonly isListed: boolean;
 };
 type User = { readonly pod: Pod; readonly volume: PersistentVolume };
-type Volume = { readonly name: string; readonly id: CsiVolumeId; readonly isExclusive: boolean };
+type Volume = {
+  readonly name: string;
+  readonly id: CsiVolumeId;
+  readonly isExclusive: boolean;
+  /** Whether a node can no longer write to it once it is detached. */
+  readonly isRevokedByDetach: boolean;
+};
 
 /** Times are monotonic. */
 type Memory = {
@@ -57,7 +65,8 @@ export function planAttachments(view: ObjectView, name: string, context: Context
   const persistent = view.by(resources.persistentvolumes, "csi", name);
   const isShared = ({ spec }: PersistentVolume): boolean =>
     spec?.accessModes?.some((mode) => mode === "ReadWriteMany" || mode === "ReadOnlyMany") === true;
-  const volume = { name, id, isExclusive: !persistent.every(isShared) };
+  const isRevokedByDetach = detachRevokesAccess(view.get(resources.csidrivers, id.driver));
+  const volume = { name, id, isExclusive: !persistent.every(isShared), isRevokedByDetach };
   const placements = placementsOf(view, volume, { persistent, sha256: context.sha256 });
   const { failure, hasLostWrite, monoMs, nowMs } = context;
   const before = context.memory as Memory | undefined;
@@ -184,6 +193,8 @@ function planDetach(
   if (steps.length === 0 || !mayBeMounted) return { steps, why };
   if (node?.spec?.taints?.some(({ key }) => key === "node.kubernetes.io/out-of-service") === true)
     return { steps, why: `${why}, and the node is out of service` };
+  if (volume.isRevokedByDetach && fenceOf(node)?.phase === "fenced")
+    return { steps, why: `${why}, and the node is fenced` };
   if (node?.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true)
     return idlePlan();
   const leftMs = sinceMs + forceDetachMs - monoMs;

@@ -3,19 +3,13 @@ import { type ControllerSpec, isNodeLost, resources, trigger } from "@keelson/ap
 import { leasesByUnreachableNode } from "../nodeloss/testimony.ts";
 import { podsByNode } from "../shared/indexes.ts";
 import { planLostNodeEviction } from "./eviction.ts";
+import { resourcesOfMovability } from "./movable.ts";
 
 export const lostNodeEvictionController: ControllerSpec = {
   name: "lost-node-eviction",
   component: "node-controller",
   indexes: [podsByNode, leasesByUnreachableNode],
-  reads: [
-    resources.deployments,
-    resources.leases,
-    resources.persistentvolumeclaims,
-    resources.persistentvolumes,
-    resources.replicasets,
-    resources.replicationcontrollers,
-  ],
+  reads: [...resourcesOfMovability, resources.deployments, resources.leases],
   triggers: [
     trigger(resources.nodes, ({ key, object }) => (isNodeLost(object) ? [key] : [])),
     trigger(resources.pods, ({ object }, view) => {

@@ -2,6 +2,7 @@
 // would five minutes later: their owners replace them at once, and they stay terminating until the node returns.
 import {
   type Action,
+  failoverAnnotation,
   idlePlan,
   isNodeLost,
   keyOf,
@@ -19,23 +20,22 @@ import { isNodeReady } from "../nodelifecycle/plan.ts";
 import { eventAbout } from "../shared/events.ts";
 import { isActive } from "../shared/pods.ts";
 import { disruption, unreachableTaint } from "../tainteviction/controller.ts";
-import { isMassFailure } from "./brake.ts";
+import { isMassFailure, withheld } from "./brake.ts";
 import { mayRunTwice } from "./duplicable.ts";
 import { canMove } from "./movable.ts";
 
 /** Reconciles the pods of one Node. */
-export function planLostNodeEviction(view: ObjectView, key: ObjectKey, { memory, monoMs, nowMs }: PlanContext): Plan {
+export function planLostNodeEviction(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
+  const { nowMs } = context;
   const node = view.get(resources.nodes, key);
   // The taints come first, or the scheduler could put the replacements on the same node.
   if (node === undefined || !isNodeLost(node) || !isTainted(node)) return idlePlan();
-  const duplicable = view.by(resources.pods, "node", key).filter((pod) => isActive(pod) && mayRunTwice(view, pod));
+  const duplicable = view
+    .by(resources.pods, "node", key)
+    .filter((pod) => isActive(pod) && !hasOwnFailover(pod) && mayRunTwice(view, pod));
   if (duplicable.length === 0) return idlePlan();
   const recheck = { wakeAtMs: nowMs + othersRecheckMs };
-  if (isMassFailure(view, node, monoMs)) {
-    const message = "So many nodes are down that the pods of this one are not replaced early";
-    const event = eventAbout(resources.nodes, node, { type: "Warning", reason: "FailoverWithheld", message });
-    return { ...idlePlan(), ...recheck, events: memory === undefined ? [event] : [], memory: "withheld" };
-  }
+  if (isMassFailure(view, node, context.monoMs)) return { ...idlePlan(), ...withheld(node, "outage", context) };
   const others = view.list(resources.nodes).filter(isNodeReady);
   const pods = duplicable.filter((pod) => canMove(view, pod, others));
   if (pods.length === 0) return { ...idlePlan(), ...recheck };
@@ -45,6 +45,11 @@ export function planLostNodeEviction(view: ObjectView, key: ObjectKey, { memory,
     why: `${key} is lost, and ${pods.length} of its pods may safely run twice`,
     ...recheck,
   };
+}
+
+/** A pod that asks for a fence says that it may not run twice, so it stays if it cannot be fenced. */
+function hasOwnFailover({ metadata }: Pod): boolean {
+  return metadata.annotations?.[failoverAnnotation] !== undefined;
 }
 
 function isTainted({ spec }: Node): boolean {

@@ -8,11 +8,20 @@ import {
   type Pod,
   type PodSpec,
   resources,
+  type ResourceType,
   untolerated,
 } from "@keelson/api";
 import { matchesNode } from "../daemonset/nodes.ts";
 import { claimsOf } from "../shared/claims.ts";
 import { controllerReferenceOf } from "../shared/owners.ts";
+
+/** What `canMove` reads. */
+export const resourcesOfMovability: readonly ResourceType[] = [
+  resources.persistentvolumeclaims,
+  resources.persistentvolumes,
+  resources.replicasets,
+  resources.replicationcontrollers,
+];
 
 /** Resources and other pods do not count: they change, and a pending replacement makes room or asks for a new node. */
 export function canMove(view: ObjectView, pod: Pod, nodes: readonly Node[]): boolean {

@@ -127,6 +127,11 @@ export function isNodeReady(node: Node | undefined): boolean {
   return readyCondition(node)?.status === "True";
 }
 
+/** Whether the control plane has stopped hearing the node's kubelet. */
+export function isNodeUnknown(node: Node): boolean {
+  return readyCondition(node)?.status === "Unknown";
+}
+
 function readyCondition(node: Node | undefined): NodeCondition | undefined {
   return node?.status?.conditions?.find((condition) => condition.type === "Ready");
 }

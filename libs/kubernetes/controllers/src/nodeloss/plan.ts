@@ -18,7 +18,6 @@ import {
   type Lease,
   type Node,
   type NodeCondition,
-  nodeLeaseNamespace,
   type ObjectKey,
   type ObjectView,
   type Plan,
@@ -33,7 +32,7 @@ import { recheckMs, suspectAnswerMs } from "../limits.ts";
 import { silentConditions } from "../nodelifecycle/plan.ts";
 import { eventAbout } from "../shared/events.ts";
 import { updateOf } from "../shared/update.ts";
-import { isOverdue, isReported, nodeLeaseKey, reportedBy, testimonyAbout } from "./testimony.ts";
+import { isOverdue, isReported, nodeLeaseKey, nodeLeasePath, reportedBy, testimonyAbout } from "./testimony.ts";
 
 /** When this leader first saw the suspicion, on its monotonic clock, and the version that the node's Lease had then. */
 type Suspicion = { readonly sinceMs: number; readonly leaseVersion: string | undefined };
@@ -83,10 +82,6 @@ function awaitAnswer(view: ObjectView, suspect: Suspect, context: PlanContext): 
     return record(suspect, "answering", context);
   if (!witnesses.every((lease) => reportedBy(lease).includes(name))) return wait(recheckMs);
   return record(suspect, "lost", context);
-}
-
-function nodeLeasePath(nodeName: string): string {
-  return `/apis/coordination.k8s.io/v1/namespaces/${nodeLeaseNamespace}/leases/${nodeName}`;
 }
 
 const outcomes = {

@@ -23,6 +23,10 @@ export function nodeLeaseKey(nodeName: string): string {
   return `${nodeLeaseNamespace}/${nodeName}`;
 }
 
+export function nodeLeasePath(nodeName: string): string {
+  return `/apis/coordination.k8s.io/v1/namespaces/${nodeLeaseNamespace}/leases/${nodeName}`;
+}
+
 /** Whether a node that is still heard reports this one as unreachable, be it a witness or not. */
 export function isReported(view: ObjectView, name: string, monoMs: number): boolean {
   return view.by(resources.leases, "unreachable", name).some((lease) => !isOverdue(view, lease, monoMs));

@@ -103,7 +103,7 @@ function planPodGarbage(view: ObjectView, key: string, context: PlanContext): Pl
 }
 
 /** Fails the pod first: a Job may be waiting for its final phase, and holds it with a finalizer until then. */
-function forcedRemoval(pod: Pod, status: object = {}): Plan["steps"] {
+export function forcedRemoval(pod: Pod, status: object = {}): Plan["steps"] {
   const { uid, resourceVersion } = pod.metadata;
   const target = { type: resources.pods, key: keyOf(pod) };
   // The resourceVersion keeps a pod that has just succeeded from being reported as failed.
