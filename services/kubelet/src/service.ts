@@ -339,6 +339,7 @@ class Kubelet implements KubeletService {
       client: this.#client,
       prng: createPrng(toHex(world.entropy.bytes(8))),
       rootDir: this.#config.rootDir,
+      bootId: world.machine.bootId,
       nodes: this.informers.of<Node>(resources.nodes, { fieldSelector: `metadata.name=${this.#nodeName}` }),
       pods: this.#pods,
       runtime: this.#runtime,

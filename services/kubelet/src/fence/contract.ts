@@ -15,6 +15,8 @@ export interface FenceKernel {
   startTicket(id: number): Promise<Ticket>;
   /** Undefined removes the rules, and all traffic passes. */
   enforce(rules: LeaseRules | undefined): Promise<void>;
+  /** Drops the packets that have passed the rules, and wait for the link address of their next hop. */
+  discardQueued(): Promise<void>;
   /** Sends each witness a request for this ticket, or drops it. */
   ask(witnesses: readonly FenceWitness[], ticket: Ticket): void;
   /** The names of those whose stamp for this ticket has arrived since the last call. */

@@ -6,7 +6,7 @@ import type { LeaseRules, Ticket } from "@keelson/netrules";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import { Semaphore } from "../pods/semaphore.ts";
 import type { FenceKernel } from "./contract.ts";
-import { renewEveryMs, requestsBeforeApi, stampWaitsMs } from "./limits.ts";
+import { discardAfterMs, renewEveryMs, requestsBeforeApi, stampWaitsMs } from "./limits.ts";
 
 export type RenewerWorld = {
   readonly kernel: FenceKernel;
@@ -45,6 +45,7 @@ export class LeaseRenewer {
   /** Runs until the scope stops. */
   async run(scope: Scope): Promise<void> {
     const { clock, witnessLists } = this.#world;
+    scope.run("discard late packets", (own) => this.#discardAfterLapses(own));
     while (!scope.stopped) {
       const startedMs = clock.monoMs();
       if (witnessLists().length > 0) await this.#attempt(() => this.#renew(scope));
@@ -88,6 +89,20 @@ export class LeaseRenewer {
     // Without a new ticket nothing else would bring back rules that another program has flushed.
     this.#enforced = "unknown";
     await this.enforce();
+  }
+
+  /** With its cable pulled, a node holds packets for three seconds, and would send them if the cable came back. */
+  async #discardAfterLapses(scope: Scope): Promise<void> {
+    const { clock, kernel, witnessLists } = this.#world;
+    let lapsed: StartedTicket | undefined;
+    while (!scope.stopped) {
+      const ticket = this.#granted;
+      const isWatched = ticket !== undefined && ticket !== lapsed;
+      await scope.sleep(isWatched ? Math.max(0, ticket.startedMs + discardAfterMs - clock.monoMs()) : renewEveryMs);
+      if (!isWatched || ticket !== this.#granted || scope.stopped) continue;
+      lapsed = ticket;
+      if (witnessLists().length > 0) await this.#attempt(() => kernel.discardQueued());
+    }
   }
 
   /** In the background, so that a slow API server does not delay the next request to the witnesses. */

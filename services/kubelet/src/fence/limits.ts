@@ -1,4 +1,5 @@
 // Intervals and timeouts of the kubelet's side of fenced failover. The duration of the lease is in @keelson/api.
+import { fenceLeaseMs, fenceWaitMs } from "@keelson/api";
 
 /** A lease of four seconds survives two failed renewals. */
 export const renewEveryMs = 1_000;
@@ -6,6 +7,8 @@ export const renewEveryMs = 1_000;
 export const stampWaitsMs: readonly number[] = [10, 40, 200, 250, 250, 200];
 /** Witnesses get this many requests before the API server is asked too. */
 export const requestsBeforeApi = 3;
+/** From the start of a ticket: after it has run out, and before a fence. */
+export const discardAfterMs = (fenceLeaseMs + fenceWaitMs) / 2;
 /** For each call of the API. An answer that takes much longer comes too late for its ticket. */
 export const apiTimeoutMs = 2_000;
 /** The time of this process and the one computed from /proc differ by less, unless the first is faked. */

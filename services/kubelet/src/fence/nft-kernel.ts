@@ -46,6 +46,11 @@ export class NftKernel implements FenceKernel {
     if (await this.#hasTable()) await this.#apply(`delete table ${leaseTableName}\n`);
   }
 
+  /** Others lose only packets to neighbours that have not answered, and send them again. */
+  async discardQueued(): Promise<void> {
+    await this.#world.programs.run("ip", ["neighbour", "flush", "nud", "incomplete"]);
+  }
+
   ask(witnesses: readonly FenceWitness[], { id }: Ticket): void {
     const { nodeName: node } = this.#world;
     for (const { name, address } of witnesses)

@@ -7,6 +7,7 @@ import {
   fenceLeaseOf,
   fenceOf,
   type FenceLease,
+  isTerminating,
   jsonEqual,
   type Node,
   type Pod,
@@ -14,7 +15,7 @@ import {
 } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { Informer } from "@keelson/control";
-import { activeContainers, currentSandbox, isTerminalPhase, isTerminating, type Verdict } from "@keelson/pods";
+import { activeContainers, currentSandbox, isTerminalPhase, type Verdict } from "@keelson/pods";
 import { type Disk, RpcError, type Scope, type Telemetry } from "@keelson/ports";
 import { untilStopped, within } from "@keelson/process";
 import type { RuntimeCache } from "../cri/runtime-cache.ts";
@@ -32,6 +33,8 @@ export type NodeFenceWorld = Omit<FenceablePodsWorld, "pods"> & {
   readonly kernel: FenceKernel;
   readonly disk: Disk;
   readonly rootDir: string;
+  /** As in the status of the Node. */
+  readonly bootId?: string | undefined;
   readonly telemetry: Telemetry;
   /** Of this node alone. */
   readonly nodes: Pick<Informer<Node>, "get">;
@@ -161,7 +164,7 @@ export class NodeFence implements PodFence {
     const uids = this.#isWithdrawing ? [] : this.#fenceable.uids(declared?.pods.map(({ uid }) => uid) ?? []);
     if (uids.length === 0) return declared === undefined ? undefined : await this.#write(node, undefined);
     const pods = uids.map((uid) => ({ uid, ips: this.#addressesOf(uid) }));
-    const wanted = { pods, witnesses: proposedWitnessesOf(node) };
+    const wanted = { pods, witnesses: proposedWitnessesOf(node), bootId: this.#world.bootId };
     if (jsonEqual(wanted, declared)) return;
     const before = this.#record.state;
     if (this.#record.witnessLists.length === 0 && wanted.witnesses.length > 0) await this.#renewer.takeFirstLease();

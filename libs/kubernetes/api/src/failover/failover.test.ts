@@ -39,6 +39,13 @@ describe("quorums", () => {
     expect(isConsented(0, () => "7")).toBe(false);
   });
 
+  test("a lease of an earlier boot does not let the node be fenced", () => {
+    const node = annotated("lost", { lease: { pods: [], witnesses: numbered(1), bootId: "first" }, fence: revoking });
+    const witness = () => annotated("0", { consents: { lost: "7" } });
+    const booted = (bootID: string) => ({ ...node, status: { nodeInfo: { bootID } } }) as Node;
+    expect(["first", "second"].map((bootID) => hasFenceConsent(booted(bootID), witness))).toEqual([true, false]);
+  });
+
   test("any other text in the annotations reads as absent", () => {
     const texts = fc.oneof(fc.string(), fc.json(), fc.constant('{"pods":[{"uid":"a","ips":["}"]}],"witnesses":[]}'));
     const property = fc.property(texts, (text) => {

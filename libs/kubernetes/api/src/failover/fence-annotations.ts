@@ -23,6 +23,8 @@ export type FenceLease = {
   readonly pods: readonly { readonly uid: string; readonly ips: readonly string[] }[];
   /** Without any, the pods need no lease and the node cannot be fenced. */
   readonly witnesses: readonly FenceWitness[];
+  /** The statement holds only for this boot. After another, the pods may run under a kubelet that knows no fence. */
+  readonly bootId?: string | undefined;
 };
 
 export type Fence = {

@@ -30,6 +30,7 @@ export function hasFenceConsent(node: Node, nodeNamed: (name: string) => Node | 
   const lease = fenceLeaseOf(node);
   const fence = fenceOf(node);
   if (lease === undefined || fence === undefined) return false;
+  if ((lease.bootId ?? "") !== (node.status?.nodeInfo?.bootID ?? "")) return false;
   const mayRenew = ({ name }: FenceWitness): boolean =>
     fenceConsentOf(nodeNamed(name), node.metadata.name ?? "") !== fence.id;
   return !canRenewFenceLease(lease.witnesses, mayRenew);
