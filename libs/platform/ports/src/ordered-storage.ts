@@ -12,8 +12,6 @@ export interface OrderedTable {
    * always are.
    */
   range(from: Uint8Array, to: Uint8Array | undefined, options?: RangeOptions): Iterable<TableEntry>;
-  /** A faster `get` for a value that is needed at `target[at]`. Returns its length, 0 if there is none. */
-  copyTo?(key: Uint8Array, target: Uint8Array, at: number): number;
   /** A faster count of the entries of `range`. */
   count?(from: Uint8Array, to: Uint8Array | undefined): number;
   /** A faster `range` for the values alone, until `visitor` returns false. It must not change the table. */

@@ -34,9 +34,8 @@ export class WideTable {
     return last === undefined || last.rest.length >= segment ? undefined : last.table.get(rowKey(last));
   }
 
-  /** As OrderedTable.copyTo. */
+  /** Writes the value to `target[at]`. Returns its length, 0 if there is none. */
   copyTo(key: Uint8Array, target: Uint8Array, at: number): number {
-    if (key.length < segment && this.#main.copyTo !== undefined) return this.#main.copyTo(key, target, at);
     const value = this.get(key) ?? emptyBytes;
     target.set(value, at);
     return value.length;

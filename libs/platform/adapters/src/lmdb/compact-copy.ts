@@ -4,17 +4,20 @@
 import { mkdirSync, renameSync, rmSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { text } from "@keelson/base";
 import { syncDirectorySync } from "../node/directories.ts";
-import { databaseBytes, openRoot, openTree, type Root, type Tree } from "./environment.ts";
+import type { Change } from "./change-layer.ts";
+import type { CheckedDatabase } from "./checked-database.ts";
+import { defragmentFolder, hasChecksumMark } from "./checksum-mark.ts";
+import { databaseBytes, openRoot, openTree, type Tree } from "./environment.ts";
 import { FileReserve } from "./file-reserve.ts";
 import { commitSpareBytes, copyBytesMax, copyRowsMax } from "./limits.ts";
+import type { StoredTree } from "./pages/stored-tree.ts";
 
-const copyDirectory = (directory: string): string => join(directory, "defragment");
+const copyDirectory = (directory: string): string => join(defragmentFolder(directory), "copy");
 
 /** Writes and syncs a copy of `source`, which must not change meanwhile. `check` may throw to abandon it. */
-export async function writeCompactCopy(source: Root, directory: string, check: () => void): Promise<void> {
-  mkdirSync(copyDirectory(directory));
+export async function writeCompactCopy(source: CheckedDatabase, directory: string, check: () => void): Promise<void> {
+  mkdirSync(copyDirectory(directory), { recursive: true });
   const copy = openRoot(copyDirectory(directory));
   const reserve = new FileReserve(copyDirectory(directory));
   const makeRoom = async (rowBytes: number): Promise<void> => {
@@ -25,10 +28,8 @@ export async function writeCompactCopy(source: Root, directory: string, check: (
   };
   let copiedBytes: number;
   try {
-    // The root's keys are the names of all trees, also of those that this process has not opened.
-    const names = [...source.getKeys({ start: Uint8Array.of(0) })].map((key) => text(key).replace(/\0$/, ""));
     await makeRoom(0);
-    for (const name of names) await copyTree(openTree(source, name), openTree(copy, name), makeRoom);
+    for (const name of source.treeNames) await copyTree(source.tree(name), openTree(copy, name), makeRoom);
     await copy.flushed;
     copiedBytes = databaseBytes(copy);
   } finally {
@@ -37,20 +38,20 @@ export async function writeCompactCopy(source: Root, directory: string, check: (
   await reserve.release(copiedBytes);
 }
 
-async function copyTree(source: Tree, copy: Tree, makeRoom: (rowBytes: number) => Promise<void>): Promise<void> {
-  for (let last: Uint8Array | undefined, bytes = 1; bytes > 0;) {
-    const rows: { readonly key: Uint8Array; readonly value: Uint8Array }[] = [];
-    const range = { start: last ?? Uint8Array.of(0), exclusiveStart: last !== undefined, limit: copyRowsMax };
-    bytes = 0;
-    for (const row of source.getRange(range)) {
-      rows.push(row);
-      last = row.key;
-      bytes += row.key.length + row.value.length;
-      if (bytes >= copyBytesMax) break;
-    }
+async function copyTree(source: StoredTree, copy: Tree, makeRoom: (rowBytes: number) => Promise<void>): Promise<void> {
+  const rows: Change[] = [];
+  let bytes = 0;
+  const write = async (): Promise<void> => {
     await makeRoom(bytes);
-    await Promise.all(new Set(rows.map(({ key, value }) => copy.put(key, value))));
+    await Promise.all(new Set(rows.splice(0).map(([key, value]) => copy.put(key, value))));
+    bytes = 0;
+  };
+  for (const row of source.rows()) {
+    rows.push(row);
+    bytes += row[0].length + row[1].length;
+    if (rows.length >= copyRowsMax || bytes >= copyBytesMax) await write();
   }
+  await write();
 }
 
 /** Replaces the files. An environment that is still open keeps the old ones until it is closed. */
@@ -67,5 +68,9 @@ export function abandonCompactCopy(directory: string): Promise<void> {
 }
 
 export function removeCompactCopy(directory: string): void {
-  rmSync(copyDirectory(directory), { recursive: true, force: true });
+  // Releases up to 0.8.0 put their copy into the folder itself, which then has no mark.
+  rmSync(hasChecksumMark(directory) ? copyDirectory(directory) : defragmentFolder(directory), {
+    recursive: true,
+    force: true,
+  });
 }

@@ -1,9 +1,8 @@
-// Opens an lmdb environment and its named trees, with binary keys and values.
+// Opens an lmdb environment and its named trees, with binary keys and values. Rows are only written through them.
 import type { Database, open as openLmdb, RootDatabase } from "lmdb";
 import { messageOf } from "@keelson/base";
 import { requireAddon } from "../node/addons.ts";
 import { mapBytesInitial, reasonLimitMs, tablesMax } from "./limits.ts";
-import { bytesEncoder, keyEncoder } from "./plain-bytes.ts";
 
 export type Root = RootDatabase<Uint8Array, Uint8Array>;
 export type Tree = Database<Uint8Array, Uint8Array>;
@@ -28,9 +27,7 @@ export function openRoot(directory: string): Root {
 }
 
 export function openTree(root: Root, name: string): Tree {
-  // lmdb-js takes an encoder of the caller's, though its types do not say so.
-  const options = { name, encoder: bytesEncoder, keyEncoder, cache: false };
-  return root.openDB<Uint8Array, Uint8Array>(options);
+  return root.openDB<Uint8Array, Uint8Array>({ name, encoding: "binary", keyEncoding: "binary", cache: false });
 }
 
 /** The size of the committed database: its file up to the last page, without the reserve (file-reserve.ts). */

@@ -43,6 +43,19 @@ export const reasonLimitMs = 100;
 /** Trailing pages that a database may count but never have written, because they were freed first. */
 export const unwrittenPagesMax = 64;
 
+/** A meta record that describes a database so much larger than its file, or has so high a transaction ID, is damaged. */
+export const unsyncedBytesMax = 64 * 1024 ** 3;
+export const transactionsMax = 2 ** 48;
+/** lmdb's cursors reach no deeper. */
+export const treeDepthMax = 32;
+
+/** The checked pages that are kept in memory. Reading another takes a system call and a CRC. */
+export const pageCacheBytes = 8 * 1024 * 1024;
+/** One step of a check or a scrub, between which the event loop runs. */
+export const checkedPagesPerStep = 256;
+/** Before the first check, the file is read in order, in pieces of this size. */
+export const readAheadBytes = 1024 * 1024;
+
 /** Uncommitted bytes at which a defragmentation is abandoned, so that commits resume long before the storage fails. */
 export const defragmentBacklogBytesMax = 256 * 1024 * 1024;
 /** The same for rows, which the commit after it hands to lmdb in one turn. */

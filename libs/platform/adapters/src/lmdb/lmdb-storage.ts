@@ -6,17 +6,21 @@
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError, assert, messageOf } from "@keelson/base";
-import type {
-  DeferredChanges,
-  FlushTime,
-  OrderedStorage,
-  OrderedTable,
-  StoragePressure,
-  TablesSnapshot,
+import {
+  DamageError,
+  type DamageListener,
+  type DeferredChanges,
+  type FlushTime,
+  type OrderedStorage,
+  type OrderedTable,
+  type StoragePressure,
+  type TablesSnapshot,
 } from "@keelson/ports";
 import { diskSpace } from "../node/free-space.ts";
+import { CheckedDatabase, inSteps } from "./checked-database.ts";
+import { hasChecksumMark, setChecksumMark } from "./checksum-mark.ts";
 import { abandonCompactCopy, installCompactCopy, removeCompactCopy, writeCompactCopy } from "./compact-copy.ts";
-import { databaseBytes, openRoot, openTree, pageBytesOf, reasonOf, type Root } from "./environment.ts";
+import { databaseBytes, pageBytesOf, reasonOf, type Root } from "./environment.ts";
 import { FileReserve } from "./file-reserve.ts";
 import {
   backlogBytesMax,
@@ -43,9 +47,10 @@ import {
 } from "./limits.ts";
 import { LmdbTable, type OpenChanges } from "./lmdb-table.ts";
 import { type FileChanges, LogDirectory } from "./log-directory.ts";
-import { readSizes, type Sizes } from "./table-sizes.ts";
+import { checkBeforeOpening } from "./pages/meta-records.ts";
 import { TableSnapshots } from "./table-snapshots.ts";
-import { requireWholeFile } from "./whole-file.ts";
+
+type Sizes = ReturnType<OrderedStorage["size"]>;
 
 export type LmdbOptions = {
   readonly directory: string;
@@ -55,7 +60,7 @@ export type LmdbOptions = {
   readonly freeDiskBytes?: () => number;
 };
 
-/** Opens or creates an environment in `directory`. One process at a time. Throws AppError `storage.damaged`. */
+/** Opens or creates an environment in `directory`, and checks all of its tables. One process at a time. Throws DamageError. */
 export function openLmdbStorage(options: LmdbOptions): OrderedStorage {
   return new LmdbStorage(options);
 }
@@ -63,7 +68,9 @@ export function openLmdbStorage(options: LmdbOptions): OrderedStorage {
 class LmdbStorage implements OrderedStorage {
   readonly files: LogDirectory;
   readonly #directory: string;
-  #root: Root;
+  #database: CheckedDatabase;
+  #hasChecksumMark: boolean;
+  #onDamage: DamageListener | undefined;
   #reserve: FileReserve;
   #rowPagesBytes: number;
   #isDefragmenting = false;
@@ -79,7 +86,7 @@ class LmdbStorage implements OrderedStorage {
   #deferred: DeferredChanges | undefined;
   readonly #open: OpenChanges = { writing: false, count: 0, rows: 0, bytes: 0, denseBytes: 0 };
   #sealedBytes = 0;
-  /** Kept until the file or the set of tables changes, since reading them takes a call for each table. */
+  /** Kept until the file or the set of tables changes, since reading them takes a call into lmdb. */
   #committedSizes: Sizes | undefined;
   #written = false;
   #commit: Promise<void> | undefined;
@@ -98,10 +105,14 @@ class LmdbStorage implements OrderedStorage {
       onFailure: (error) => this.#fail(messageOf(error), error),
     });
     this.#onCommit = onCommit;
-    requireWholeFile(directory, { hasLog: this.files.bytes > 0 });
-    removeCompactCopy(directory);
     this.#directory = directory;
-    this.#root = openRoot(directory);
+    this.#hasChecksumMark = hasChecksumMark(directory);
+    checkBeforeOpening(join(directory, "data.mdb"), { mustExist: this.#hasChecksumMark || this.files.bytes > 0 });
+    const opening = this.#openDatabase({ maySkipSums: !this.#hasChecksumMark });
+    let step = opening.next();
+    while (step.done !== true) step = opening.next();
+    this.#database = step.value;
+    removeCompactCopy(directory);
     this.#rowPagesBytes = pagesPerRow * pageBytesOf(this.#root);
     this.#reserve = new FileReserve(directory);
     this.#roomBytes = this.#measureRoom();
@@ -123,7 +134,7 @@ class LmdbStorage implements OrderedStorage {
   table(name: string): OrderedTable {
     const known = this.#tables.get(name);
     if (known !== undefined) return known;
-    const table = new LmdbTable(openTree(this.#root, name), this.#open);
+    const table = new LmdbTable(name, this.#database, this.#open);
     this.#tables.set(name, table);
     this.#committedSizes = undefined;
     return table;
@@ -148,6 +159,14 @@ class LmdbStorage implements OrderedStorage {
     this.#deferred = changes;
   }
 
+  onDamage(listener: DamageListener): void {
+    this.#onDamage = listener;
+  }
+
+  scrub(): Iterable<void> {
+    return this.#scrub(this.#database);
+  }
+
   async flush(when: FlushTime = "now"): Promise<void> {
     if (this.#written && this.#failure === undefined) {
       if (when === "soon") await this.#nextCommit.promise;
@@ -166,7 +185,7 @@ class LmdbStorage implements OrderedStorage {
 
   snapshot(): TablesSnapshot {
     this.write(() => this.#deferred?.settle());
-    return this.#snapshots.take(this.#root, this.#tables);
+    return this.#snapshots.take(this.#database, this.#tables);
   }
 
   size(): Sizes {
@@ -200,13 +219,31 @@ class LmdbStorage implements OrderedStorage {
       const bytes = databaseBytes(this.#root);
       await this.files.close();
       this.#snapshots.expireAll();
-      await this.#root.close();
+      await this.#database.close();
       if (this.#failure === undefined) await this.#reserve.release(bytes);
     }
   }
 
+  get #root(): Root {
+    return this.#database.root;
+  }
+
   get #tableSizes(): Sizes {
-    return (this.#committedSizes ??= readSizes(this.#root, this.#tables.values()));
+    return (this.#committedSizes ??= { totalBytes: databaseBytes(this.#root), usedBytes: this.#database.usedBytes });
+  }
+
+  /** A defragmentation replaces the file, and checks the new one. */
+  *#scrub(database: CheckedDatabase): Generator<void, void> {
+    const steps = database.scrub();
+    while (!this.#closed && !this.#isDefragmenting && database === this.#database && steps.next().done !== true) yield;
+  }
+
+  #openDatabase({ maySkipSums }: { readonly maySkipSums: boolean }): Generator<void, CheckedDatabase> {
+    const onDamage = (error: DamageError): void => {
+      this.#fail(error.message, error);
+      this.#onDamage?.(error);
+    };
+    return CheckedDatabase.open({ directory: this.#directory, onDamage, maySkipSums });
   }
 
   /** Bytes that are neither part of a commit nor written to a file. */
@@ -273,6 +310,7 @@ class LmdbStorage implements OrderedStorage {
   async #commitIfItFits(): Promise<void> {
     const fileBytesBefore = this.#reserve.fileBytes;
     try {
+      this.#database.checkPresence(); // or the reserve would make up the missing bytes
       if (this.#isFull && !(await this.#retryFiles())) return this.#postponeCommit();
       // Writes continue while the file is extended, so the need is determined again afterwards.
       for (let needed = this.#settle(); this.#reservedBytes < needed; needed = this.#settle()) {
@@ -367,7 +405,8 @@ class LmdbStorage implements OrderedStorage {
   }
 
   #fail(why: string, cause: unknown): void {
-    this.#failure = new AppError("storage.commit-failed", why, { cause });
+    if (!(this.#failure instanceof DamageError))
+      this.#failure = cause instanceof DamageError ? cause : new AppError("storage.commit-failed", why, { cause });
     this.#nextCommit.resolve();
   }
 
@@ -378,18 +417,22 @@ class LmdbStorage implements OrderedStorage {
     const defragmentation = this.#defragmentation;
     this.#defragmentation = undefined;
     try {
-      await this.#root.batch(() => {
+      const sumChange = this.#tables.values().reduce((sum, table) => sum + table.sumChange(), 0);
+      await this.#database.commit(sumChange, () => {
         for (const table of this.#tables.values()) table.enqueue();
       });
       this.#onCommit((performance.now() - since) / 1000);
-      this.#root.resetReadTxn();
       this.files.committed(changes, Promise.resolve(this.#root.flushed));
-      for (const table of this.#tables.values()) table.committed();
+      for (const table of this.#tables.values()) table.committed(this.#database);
       this.#sealedBytes = 0;
       this.#committedSizes = undefined;
       // The WAL needs the last of the disk too, so the file does not keep what this commit took of it in vain.
       if (this.#reservedBytes > this.files.roomBytes)
         this.#reserve.shrinkTo(Math.max(fileBytesBefore, this.#tableSizes.totalBytes + commitSpareBytes));
+      if (!this.#hasChecksumMark) {
+        await this.#root.flushed;
+        this.#hasChecksumMark = setChecksumMark(this.#directory);
+      }
       this.#isDefragmenting = defragmentation !== undefined;
       defragmentation?.resolve(await this.#moveToCompactCopy());
       this.#isDefragmenting = false;
@@ -403,8 +446,8 @@ class LmdbStorage implements OrderedStorage {
 
   /** Runs as the end of a commit, so lmdb does not change meanwhile and new changes collect in the open layers. */
   async #moveToCompactCopy(): Promise<AppError | undefined> {
-    const old = this.#root;
-    await old.flushed;
+    const old = this.#database;
+    await old.root.flushed;
     const stepBytes = 2 * Math.min(this.#tableSizes.usedBytes, copyBytesMax) + commitSpareBytes;
     try {
       if (this.files.roomBytes < this.#tableSizes.usedBytes + stepBytes)
@@ -424,10 +467,10 @@ class LmdbStorage implements OrderedStorage {
     const replaced = await open(join(this.#directory, "data.mdb"), "r");
     installCompactCopy(this.#directory);
     removeCompactCopy(this.#directory);
-    this.#root = openRoot(this.#directory);
+    this.#database = await inSteps(this.#openDatabase({ maySkipSums: false }));
     this.#rowPagesBytes = pagesPerRow * pageBytesOf(this.#root);
     this.#reserve = new FileReserve(this.#directory);
-    for (const [name, table] of this.#tables) table.moveTo(openTree(this.#root, name));
+    for (const table of this.#tables.values()) table.moveTo(this.#database);
     this.#committedSizes = undefined;
     this.#snapshots.expireAll();
     await old.close();

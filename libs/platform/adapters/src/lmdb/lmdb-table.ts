@@ -1,16 +1,16 @@
-// One table: lmdb's tree under layers of changes. A read checks the open layer, then the sealed layer that is being
-// committed, then lmdb. The last committed layer stays as a cache until the next is sealed, because every write reads
+// One table: its stored tree under layers of changes. A read checks the open layer, then the sealed layer that is being
+// committed, then the tree. The last committed layer stays as a cache until the next is sealed, because every write reads
 // the key's previous value and clients tend to revisit their keys.
-import type { Database, Transaction } from "lmdb";
 import { assert, compareBytes, equalBytes } from "@keelson/base";
 import type { OrderedTable, RangeOptions, TableEntry } from "@keelson/ports";
 import { type Change, ChangeLayer, deleted } from "./change-layer.ts";
+import type { CheckedDatabase } from "./checked-database.ts";
+import { openTree, type Tree } from "./environment.ts";
 import { hashOf } from "./key-numbers.ts";
 import { denseValueBytesMin, keyBytesMax } from "./limits.ts";
 import { mergeChanges, presentEntries } from "./merged-range.ts";
-import { nextWithoutKey, viewOf } from "./plain-bytes.ts";
-
-type Store = Database<Uint8Array, Uint8Array>;
+import { checksumOfRow } from "./pages/row-checksum.ts";
+import type { StoredTree } from "./pages/stored-tree.ts";
 
 /** Totals over the open layers of all tables of a storage. */
 export interface OpenChanges {
@@ -24,14 +24,10 @@ export interface OpenChanges {
   denseBytes: number;
 }
 
-export interface TreeStats {
-  readonly treeBranchPageCount: number;
-  readonly treeLeafPageCount: number;
-  readonly overflowPages: number;
-}
-
 export class LmdbTable implements OrderedTable {
-  #store: Store;
+  readonly #name: string;
+  #writer: Tree;
+  #stored: StoredTree;
   readonly #changes: OpenChanges;
   #open = new ChangeLayer({ cleared: false });
   /**
@@ -43,8 +39,10 @@ export class LmdbTable implements OrderedTable {
   /** The last value read from lmdb in a write, cached because a transaction compares a key and then puts it. */
   #read: { readonly key: Uint8Array; readonly hash: number; readonly value: Uint8Array | undefined } | undefined;
 
-  constructor(store: Store, changes: OpenChanges) {
-    this.#store = store;
+  constructor(name: string, database: CheckedDatabase, changes: OpenChanges) {
+    this.#name = name;
+    this.#writer = openTree(database.root, name);
+    this.#stored = database.tree(name);
     this.#changes = changes;
   }
 
@@ -53,9 +51,9 @@ export class LmdbTable implements OrderedTable {
     const hash = hashOf(key);
     const value = this.#changed(key, hash);
     if (value !== undefined) return value === deleted ? undefined : value;
-    if (!this.#changes.writing) return this.#store.get(key);
+    if (!this.#changes.writing) return this.#stored.get(key);
     if (this.#read?.hash !== hash || !equalBytes(this.#read.key, key))
-      this.#read = { key, hash, value: this.#store.get(key) };
+      this.#read = { key, hash, value: this.#stored.get(key) };
     return this.#read.value;
   }
 
@@ -63,7 +61,7 @@ export class LmdbTable implements OrderedTable {
     const reverse = options.reverse === true;
     const limit = options.limit ?? Number.POSITIVE_INFINITY;
     const layers = [this.#sealed, this.#open].filter((layer): layer is ChangeLayer => layer?.isEmpty === false);
-    let merged = this.#stored(from, to, { ...options, limit: layers.length === 0 ? limit : Number.POSITIVE_INFINITY });
+    let merged = this.#stored.rows({ from, to, reverse }, { keysOnly: options.keysOnly === true });
     for (const layer of layers) {
       const changes = layer.range(from, to, reverse);
       merged = layer.cleared ? changes : mergeChanges(changes, merged, { reverse });
@@ -71,37 +69,28 @@ export class LmdbTable implements OrderedTable {
     return presentEntries(merged, limit);
   }
 
-  /** All rows as they are now. `transaction` may or may not have the sealed changes, which come out the same. */
-  freeze(transaction: Transaction): Generator<TableEntry, void> {
+  /** All rows as they are now. The database's last commit must be held while they are read. */
+  freeze(): Generator<TableEntry, void> {
     const changes = [...this.#changesIn(empty, undefined)];
-    const stored = this.#isCleared ? [] : rowsIn(this.#store, transaction);
+    const stored = this.#isCleared ? [] : this.#stored.rows();
     return presentEntries(mergeChanges(changes, stored, { reverse: false }), Number.POSITIVE_INFINITY);
-  }
-
-  copyTo(key: Uint8Array, target: Uint8Array, at: number): number {
-    if (key.length === 0 || key.length > keyBytesMax) return 0;
-    const value = this.#changed(key, hashOf(key)) ?? viewOf(this.#store.getBinaryFast(key) ?? empty);
-    target.set(value, at);
-    return value.length;
   }
 
   count(from: Uint8Array, to: Uint8Array | undefined): number {
     if (to !== undefined && compareBytes(from, to) >= 0) return 0;
     const isCleared = this.#isCleared;
-    let count = isCleared ? 0 : this.#store.getKeysCount(given(lowerBound(from), to));
+    let count = isCleared ? 0 : this.#stored.count({ from, to });
     for (const [key, value] of this.#changesIn(from, to))
-      count += Number(value !== deleted) - Number(!isCleared && this.#store.doesExist(key));
+      count += Number(value !== deleted) - Number(!isCleared && this.#stored.has(key));
     return count;
   }
 
   /** Merges by hand, because the generators of `range` cost more than reading a row. */
   visit(from: Uint8Array, to: Uint8Array | undefined, visitor: (value: Uint8Array) => boolean): void {
-    if (to?.length === 0) return;
     const changes = this.#changesIn(from, to)[Symbol.iterator]();
     let change = changes.next();
-    if (change.done === true && !this.#isCleared)
-      return visitValues(this.#store.getRange(given(lowerBound(from), to)), visitor);
-    for (const { key, value } of this.#isCleared ? [] : this.#store.getRange(given(lowerBound(from), to))) {
+    if (change.done === true && !this.#isCleared) return this.#stored.visit({ from, to }, visitor);
+    for (const [key, value] of this.#isCleared ? [] : this.#stored.rows({ from, to })) {
       let order = 1;
       for (; change.done !== true && order !== 0; change = changes.next()) {
         order = compareBytes(change.value[0], key);
@@ -164,33 +153,44 @@ export class LmdbTable implements OrderedTable {
     this.#open = joined;
   }
 
+  /** What the sealed changes add to the sum of the rows' checksums. */
+  sumChange(): number {
+    const sealed = this.#sealed;
+    if (sealed === undefined) return 0;
+    const stored = this.#stored;
+    let change = sealed.cleared ? -stored.rowSum : 0;
+    for (const [key, value] of sealed.range(empty, undefined, false)) {
+      const added = value === deleted ? 0 : checksumOfRow(stored.seed, key, value);
+      change = (change + added - (sealed.cleared ? 0 : stored.checksumOf(key))) | 0;
+    }
+    return change;
+  }
+
   /** Adds the sealed changes to lmdb's current batch. */
   enqueue(): void {
     const sealed = this.#sealed;
     if (sealed === undefined) return;
-    if (sealed.cleared) ignoreRejection(this.#store.clearAsync());
+    if (sealed.cleared) ignoreRejection(this.#writer.clearAsync());
     let last: Promise<boolean> | undefined;
     // In order, so that lmdb finds a page again while it is in the processor's cache.
     for (const [key, value] of sealed.range(empty, undefined, false)) {
-      const written = value === deleted ? this.#store.remove(key) : this.#store.put(key, value);
+      const written = value === deleted ? this.#writer.remove(key) : this.#writer.put(key, value);
       if (written !== last) ignoreRejection(written); // a batch gives the same promise for all of its rows
       last = written;
     }
   }
 
-  /** lmdb has the sealed changes now. */
-  committed(): void {
+  /** The database has the sealed changes now. */
+  committed(database: CheckedDatabase): void {
+    this.#stored = database.tree(this.#name);
     this.#committed = this.#sealed;
     this.#sealed = undefined;
   }
 
-  /** Continues on a copy of the tree with the same contents. */
-  moveTo(store: Store): void {
-    this.#store = store;
-  }
-
-  stats(): TreeStats {
-    return this.#store.getStats() as TreeStats;
+  /** Continues on a copy of the database with the same contents. */
+  moveTo(database: CheckedDatabase): void {
+    this.#writer = openTree(database.root, this.#name);
+    this.#stored = database.tree(this.#name);
   }
 
   /** What the layers have for the key. */
@@ -215,51 +215,12 @@ export class LmdbTable implements OrderedTable {
     this.#changes.count++;
     this.#found ??= this.#open;
   }
-
-  *#stored(from: Uint8Array, to: Uint8Array | undefined, options: RangeOptions): Generator<Change, void> {
-    const lower = lowerBound(from);
-    if (to?.length === 0) return;
-    const bounds =
-      options.reverse === true
-        ? { reverse: true, exclusiveStart: true, inclusiveEnd: true, ...given(to, lower) }
-        : given(lower, to);
-    const limit = options.limit !== undefined && Number.isFinite(options.limit) ? { limit: options.limit } : {};
-    if (options.keysOnly === true) {
-      for (const key of this.#store.getKeys({ ...bounds, ...limit })) yield [key, empty];
-    } else {
-      for (const { key, value } of this.#store.getRange({ ...bounds, ...limit })) yield [key, value];
-    }
-  }
 }
 
 const empty = new Uint8Array(0);
-/** The smallest possible key. */
-const firstKey = new Uint8Array([0]);
-
-function* rowsIn(store: Store, transaction: Transaction): Generator<Change, void> {
-  for (const { key, value } of store.getRange({ start: firstKey, transaction })) yield [key, value];
-}
-
-function visitValues(range: Iterable<TableEntry>, visitor: (value: Uint8Array) => boolean): void {
-  const rows = range[Symbol.iterator]();
-  try {
-    for (let row = nextWithoutKey(rows); row.done !== true && visitor(row.value.value);) row = nextWithoutKey(rows);
-  } finally {
-    rows.return?.();
-  }
-}
 
 function denseBytesOf({ length }: Uint8Array): number {
   return length < denseValueBytesMin ? 0 : length;
-}
-
-/** Always pass a start key, because lmdb-js's default depends on the key encoding. */
-function lowerBound(from: Uint8Array): Uint8Array {
-  return from.length === 0 ? firstKey : from;
-}
-
-function given(start: Uint8Array | undefined, end: Uint8Array | undefined): { start?: Uint8Array; end?: Uint8Array } {
-  return { ...(start === undefined ? {} : { start }), ...(end === undefined ? {} : { end }) };
 }
 
 /** Ignores a row's promise; failures are reported for the whole batch. */

@@ -92,5 +92,5 @@ test("rows are not committed before their files, and none is lost while those do
   ]);
 
   rmSync(join(directory, "data.mdb"));
-  expect(() => openLmdbStorage({ directory })).toThrow("only a part of it was copied");
+  expect(() => openLmdbStorage({ directory })).toThrow("it is missing");
 });

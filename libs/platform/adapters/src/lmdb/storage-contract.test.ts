@@ -193,7 +193,7 @@ test("memory: a crash leaves the last flushed state", async () => {
   expect(table.get(b(1))).toEqual(b(1));
 });
 
-test("lmdb's faster reads agree with `range` and `get`, whichever layer has a row", async () => {
+test("lmdb's faster reads agree with `range`, whichever layer has a row", async () => {
   const storage = openLmdbStorage({ directory: scratch() });
   opened.push(storage);
   const table = storage.table("t");
@@ -206,9 +206,6 @@ test("lmdb's faster reads agree with `range` and `get`, whichever layer has a ro
     const [limit, visited] = [1 + prng.below(40), [] as string[]];
     table.visit?.(from, to, (value) => visited.push(hex(value)) < limit);
     expect(visited).toEqual(values.slice(0, limit));
-    const [key, target] = [someKey(), new Uint8Array(20_001)];
-    const length = table.copyTo?.(key, target, 1) ?? 0;
-    expect(hex(target.subarray(1, 1 + length))).toBe(hex(table.get(key) ?? b()));
   };
   const change = (): void => {
     if (prng.chance(0.05)) table.clear();

@@ -1,29 +1,29 @@
-// Snapshots of the tables: a read transaction of lmdb under the changes that were in memory when it began. While the
-// transaction is open, lmdb cannot reuse the pages that later commits free. So a snapshot expires when the file has grown
-// too much, and before the environment is closed.
-import type { Transaction } from "lmdb";
+// Snapshots of the tables: the database's last commit under the changes that were in memory when the snapshot began. While
+// that commit is held, lmdb cannot reuse the pages that later ones free. So a snapshot expires when the file has grown too
+// much, and before the environment is closed.
 import { AppError } from "@keelson/base";
 import type { TableEntry, TablesSnapshot } from "@keelson/ports";
+import type { CheckedDatabase } from "./checked-database.ts";
 import { databaseBytes, type Root } from "./environment.ts";
 import { snapshotGrowthBytesMax } from "./limits.ts";
 import type { LmdbTable } from "./lmdb-table.ts";
 
 type Rows = Generator<TableEntry, void>;
-type OpenSnapshot = { readonly transaction: Transaction; readonly cursors: Rows[]; readonly databaseBytes: number };
+type OpenSnapshot = { readonly letGo: () => void; readonly cursors: Rows[]; readonly databaseBytes: number };
 
 export class TableSnapshots {
   readonly #open = new Set<OpenSnapshot>();
 
-  take(root: Root, tables: ReadonlyMap<string, LmdbTable>): TablesSnapshot {
+  take(database: CheckedDatabase, tables: ReadonlyMap<string, LmdbTable>): TablesSnapshot {
     const snapshot: OpenSnapshot = {
-      databaseBytes: databaseBytes(root),
-      transaction: root.useReadTransaction(),
+      databaseBytes: databaseBytes(database.root),
+      letGo: database.hold(),
       cursors: [],
     };
     this.#open.add(snapshot);
     const frozen = new Map<string, Iterable<TableEntry>>();
     for (const [name, table] of tables) {
-      const rows = table.freeze(snapshot.transaction);
+      const rows = table.freeze();
       snapshot.cursors.push(rows);
       frozen.set(name, this.#unlessExpired(snapshot, rows));
     }
@@ -52,6 +52,6 @@ export class TableSnapshots {
   #release(snapshot: OpenSnapshot): void {
     if (!this.#open.delete(snapshot)) return;
     for (const cursor of snapshot.cursors) cursor.return();
-    snapshot.transaction.done();
+    snapshot.letGo();
   }
 }
