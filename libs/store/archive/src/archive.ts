@@ -195,6 +195,17 @@ export class Archive {
     });
   }
 
+  /** Counts a segment whose file another program has removed as damaged. It could be read only until the next start. */
+  checkPresence(): Promise<void> {
+    return this.#rename(async () => {
+      const { disk, directory } = this.#options;
+      if (!(await disk.exists(directory))) await disk.makeDirectory(directory);
+      const names = new Set(await disk.list(directory));
+      for (const segment of this.#segments.filter(({ name }) => !names.has(name)))
+        this.#giveUp(segment, damaged(segment.name, "its file was removed"));
+    });
+  }
+
   async #adopt(range: RevisionRange, revisionMax: number): Promise<void> {
     const name = segmentName(range);
     let segment: SegmentFile | undefined;
@@ -215,13 +226,15 @@ export class Archive {
   }
 
   #openFile(path: string, name: string): Promise<SegmentFile> {
-    const onDamage = (segment: SegmentFile, error: AppError): void => {
-      if (!this.#segments.includes(segment)) return;
-      this.#segments = this.#segments.filter((one) => one !== segment);
-      this.#unusable.push(segment);
-      this.#addFault({ range: segment.summary, message: messageOf(error), state: "damaged" });
-    };
+    const onDamage = (segment: SegmentFile, error: AppError): void => this.#giveUp(segment, error);
     return SegmentFile.open(path, { ...this.#options, name, onDamage });
+  }
+
+  #giveUp(segment: SegmentFile, error: AppError): void {
+    if (!this.#segments.includes(segment)) return;
+    this.#segments = this.#segments.filter((one) => one !== segment);
+    this.#unusable.push(segment);
+    this.#addFault({ range: segment.summary, message: messageOf(error), state: "damaged" });
   }
 
   #addFault(fault: Fault): void {

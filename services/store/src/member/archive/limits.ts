@@ -47,5 +47,9 @@ export const listTimeoutMs = 2_000;
 export const readTimeoutMs = 60_000;
 export const transferBytes = 256 * 1024;
 
-/** One segment's checksums are checked at this interval, so that damage is found while a peer has a good copy. */
-export const scrubMs = 10 * 60_000;
+/**
+ * The scrub finds damage while a peer has a good copy. In each round it checks that no file is missing, and about so many
+ * bytes of segments. After a larger segment it leaves out rounds.
+ */
+export const scrubRoundMs = 10_000;
+export const scrubBytesPerRound = 16 * 1024 * 1024;

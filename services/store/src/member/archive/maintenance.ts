@@ -6,7 +6,7 @@ import { heldRevisions, revisionsHeldWithSecrets } from "../history-keys.ts";
 import type { CatchUp, Peers } from "./catch-up.ts";
 import type { Eraser } from "./eraser.ts";
 import type { Failures } from "./failures.ts";
-import { dropSpeedMax, mergeRest, scrubMs, secretRoundsPerRetention } from "./limits.ts";
+import { dropSpeedMax, mergeRest, scrubBytesPerRound, scrubRoundMs, secretRoundsPerRetention } from "./limits.ts";
 import type { ArchiveParts } from "./parts.ts";
 
 export type MaintenanceParts = ArchiveParts & {
@@ -32,14 +32,15 @@ export class Maintenance {
   #knowsHolds = false;
   #secrets = { expiredRevision: 0, dueMs: Number.NEGATIVE_INFINITY };
   #droppedMs: number;
-  #scrubbed: { readonly last: number; readonly atMs: number };
+  /** The scrub continues after the revision `last`. It has checked `excessBytes` more than its rounds allow. */
+  readonly #scrubbed: { last: number; atMs: number; excessBytes: number };
 
   constructor(parts: MaintenanceParts) {
     const { clock } = parts;
     this.#parts = parts;
     this.#wallOffsetMs = clock.wallMs() - clock.monoMs();
     this.#droppedMs = clock.monoMs();
-    this.#scrubbed = { last: 0, atMs: clock.monoMs() };
+    this.#scrubbed = { last: 0, atMs: clock.monoMs(), excessBytes: 0 };
   }
 
   /** The wall clock without its jumps ahead since the start, so that a wrong setting does not age the history. */
@@ -162,10 +163,18 @@ export class Maintenance {
 
   async #scrub(): Promise<void> {
     const { archive, clock } = this.#parts;
-    if (clock.monoMs() - this.#scrubbed.atMs < scrubMs) return;
-    const segment = archive.segments.find(({ summary }) => summary.after >= this.#scrubbed.last);
-    this.#scrubbed = { last: segment?.summary.last ?? 0, atMs: clock.monoMs() };
-    await segment?.verify();
+    const scrubbed = this.#scrubbed;
+    if (clock.monoMs() - scrubbed.atMs < scrubRoundMs) return;
+    scrubbed.atMs = clock.monoMs();
+    scrubbed.excessBytes = Math.max(0, scrubbed.excessBytes - scrubBytesPerRound);
+    await archive.checkPresence();
+    for (const segment of archive.segments.filter(({ summary }) => summary.after >= scrubbed.last)) {
+      if (scrubbed.excessBytes >= scrubBytesPerRound) return;
+      scrubbed.last = segment.summary.last;
+      scrubbed.excessBytes += segment.bytes;
+      await archive.read(async ({ segments }) => (segments.includes(segment) ? segment.verify() : undefined));
+    }
+    scrubbed.last = 0;
   }
 
   #revisionAt(timeMs: number): Promise<number> {

@@ -14,6 +14,7 @@ import { parseStoreConfig } from "../../config.ts";
 import { archiveTransferService } from "../../rpc/archive-transfer.ts";
 import { historyService } from "../../rpc/history.ts";
 import type { StoreNode } from "../store-node.ts";
+import { scrubRoundMs } from "./limits.ts";
 import { MemberArchive } from "./member-archive.ts";
 
 const { History } = storepb;
@@ -273,6 +274,23 @@ test("a member that got a snapshot fetches the history, and repairs a damaged se
   await expect(member.call(History.Scan, { archived: true })).rejects.toThrow("-0000000000000004.seg is damaged");
   await member.compact(3);
   expect((await member.call(History.Scan, { archived: true })).revisions).toHaveLength(3);
+  expect(await member.status()).toMatchObject({ archivedFrom: 0, warnings: [] });
+});
+
+test.each(["damaged", "removed"])("a segment that is %s is fetched again before anybody reads it", async (harm) => {
+  const peer = await new Member("").start();
+  const member = await new Member("", { clock: peer.clock }).start(peer);
+  for (const one of [peer, member]) {
+    for (const value of ["one", "two", "three"]) one.put("/a", value);
+    await one.compact();
+  }
+  const path = must(member.disk.paths()[0], "it has a segment");
+  const [before] = member.archive.parts.archive.segments;
+  if (harm === "removed") await member.disk.remove(path);
+  else member.disk.rot(path, 10);
+  await member.clock.advance(3 * scrubRoundMs);
+  expect([member.disk.paths(), member.archive.parts.archive.segments[0] === before]).toEqual([[path], false]);
+  expect(await member.valueAt("/a", 2)).toBe("one");
   expect(await member.status()).toMatchObject({ archivedFrom: 0, warnings: [] });
 });
 
