@@ -116,6 +116,12 @@ describe.skipIf(whyNoMachine() !== undefined)("five machines", () => {
     await eventually("the new capacity of all Nodes", isSo, 60_000);
   });
 
+  test("a machine keeps the release when its data directory is erased", { timeout: limitMs }, async () => {
+    for (const action of ["cut", "wipe", "boot"]) await lab.act(action, "worker-2");
+    await lab.awaitProcesses("worker-2");
+    await expectAllOn("91.0.0");
+  });
+
   test(
     "a machine keeps the release through a power cut, until it is told to leave it",
     { timeout: limitMs },

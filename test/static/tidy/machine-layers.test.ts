@@ -5,7 +5,7 @@ import { type FolderLayers, layerViolations } from "./folder-layers.ts";
 
 const layers: FolderLayers = [
   ["files.ts", "kubeconfig-cache.ts", "full-disk.ts", "listeners.ts", "problem.ts", "settings"],
-  ["pki", "releases", "store", "task.ts"],
+  ["data-directory", "pki", "releases", "store", "task.ts"],
   ["api", "flag-files", "repeat.ts"],
   ["access", "backup", "credentials", "host", "load-balancer"],
   ["discovery"],

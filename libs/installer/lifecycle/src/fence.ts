@@ -5,7 +5,7 @@ import { isSuperseded, type MachineFacts } from "./facts.ts";
 import type { ApiView, GenerationExchange, Send } from "./generation-exchange.ts";
 import { exchangeTickMs, roundTicks } from "./limits.ts";
 import { superseded, unfinished } from "./plans/rejections.ts";
-import type { Operation } from "./settings.ts";
+import { hasStoreMember, type Operation } from "./settings.ts";
 
 export type FencePorts = {
   readonly machine: () => Promise<MachineFacts>;
@@ -41,8 +41,7 @@ export async function awaitClearance(ports: FencePorts): Promise<Clearance> {
   while (!ports.isStopped()) {
     const machine = await ports.machine();
     const own = clearanceOf(machine);
-    // Workers accept no writes, and a member without data has no vote yet.
-    if (own.run !== "everything" || machine.memberId === undefined) return own;
+    if (own.run !== "everything" || !isEstablishedMember(machine)) return own;
     const older = await ports.exchange();
     const informed = clearanceOf(await ports.machine());
     if (informed.run === "nothing" || older.length === 0) return informed;
@@ -51,6 +50,15 @@ export async function awaitClearance(ports: FencePorts): Promise<Clearance> {
     );
   }
   return { run: "nothing", reason: "the agent is stopping" };
+}
+
+/**
+ * Workers accept no writes, and a member that `init` or `join` is creating has no vote yet. One that has lost its data counts: it
+ * has also forgotten whether it was superseded, and must not be repaired from an old generation.
+ */
+function isEstablishedMember({ settings, memberId }: MachineFacts): boolean {
+  if (memberId !== undefined) return true;
+  return settings !== undefined && hasStoreMember(settings) && settings.operation === undefined;
 }
 
 /**

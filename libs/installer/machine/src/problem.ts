@@ -4,6 +4,7 @@
 export const checkNames = [
   "Firewall",
   "DiskSpace",
+  "DataDirectory",
   "StoreAlarm",
   "Clock",
   "CrashLoop",

@@ -37,6 +37,8 @@ export type ProcessSpec = {
   readonly kind: ProcessKind;
   readonly command: string;
   readonly args: readonly string[];
+  /** Brings `args` up to date at each start. */
+  readonly argsAtStart?: (args: readonly string[]) => readonly string[];
   readonly env: Readonly<Record<string, string>>;
   /** Texts by path, written before each start. */
   readonly configFiles?: Readonly<Record<string, string>>;
@@ -60,6 +62,8 @@ export type ProcessSpec = {
   readonly after?: readonly string[];
   /** Files that must exist before it starts at all, such as credentials that another process requests. */
   readonly requiredFiles?: readonly string[];
+  /** Each start waits until this returns true. */
+  readonly mayStart?: () => boolean;
   /** It is started only by name, and is not listed while it is stopped. */
   readonly isOnDemand?: boolean;
   /** It is stopped before all others, since it may need them for this long after SIGTERM. */

@@ -149,8 +149,9 @@ export class SupervisedProcess {
   #spawn(): void {
     const startedAt = performance.now();
     writeConfigFiles(this.spec);
+    const { command, args, argsAtStart } = this.spec;
     // A separate process group, so that Ctrl-C reaches only the supervisor, which stops its children in order.
-    const child = spawnLogged(this.spec, this.spec, true);
+    const child = spawnLogged(this.spec, { command, args: argsAtStart?.(args) ?? args }, true);
     this.#child = child;
     this.#lastExit = undefined;
     this.#exited = new Promise((resolve) => {

@@ -58,11 +58,11 @@ export function createSupervisor(specs: readonly ProcessSpec[], processesFile: s
     recordProcesses(processesFile, states());
     for (const listener of listeners) listener();
   };
-  const mustWait = ({ kind, after = [], requiredFiles = [] }: ProcessSpec) => {
+  const mustWait = ({ kind, after = [], requiredFiles = [], mayStart }: ProcessSpec) => {
     const needed = dependencyOf[kind];
     return () => {
       if (after.some((name) => processes.get(name)?.state.ready !== true)) return "must";
-      if (!requiredFiles.every((file) => existsSync(file))) return "must";
+      if (!requiredFiles.every((file) => existsSync(file)) || mayStart?.() === false) return "must";
       const there = states().filter((state) => state.kind === needed && !state.stopped);
       return there.length > 0 && there.every(({ ready }) => !ready);
     };

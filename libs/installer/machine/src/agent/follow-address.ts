@@ -17,10 +17,10 @@ export type FollowOptions = {
   readonly files: MachineFiles;
   readonly settings: MachineSettings;
   /** Called once, when the new address is in the settings file. The agent must then start again. */
-  readonly onMove: (news: string) => void;
+  readonly onOutdated: (news: string) => void;
 };
 
-export function followOwnAddress({ files, settings, onMove }: FollowOptions): RunningTask {
+export function followOwnAddress({ files, settings, onOutdated }: FollowOptions): RunningTask {
   let missing: readonly string[] = [];
   let seenAtMs = performance.now();
   const hasMoved = (): boolean => {
@@ -33,7 +33,9 @@ export function followOwnAddress({ files, settings, onMove }: FollowOptions): Ru
     const next = stored.operation === undefined ? chooseAddresses(stored, waitedMs) : undefined;
     if (next === undefined || ownAddresses(next).join() === ownAddresses(settings).join()) return false;
     saveSettings(files.settings, next);
-    onMove(`the address ${missing.join(", ")} is gone; this machine now advertises ${ownAddresses(next).join(", ")}`);
+    onOutdated(
+      `the address ${missing.join(", ")} is gone; this machine now advertises ${ownAddresses(next).join(", ")}`,
+    );
     return true;
   };
   const task = repeat("follow the machine's address", () =>

@@ -17,6 +17,8 @@ import {
   type Supervisor,
 } from "@keelson/supervisor";
 import { apiOf } from "../api/api-access.ts";
+import { awaitDataMounts } from "../data-directory/data-mounts.ts";
+import { withExistingStore } from "../data-directory/store-start.ts";
 import { DiscoveryService } from "../discovery/discovery-service.ts";
 import type { MachineFiles } from "../files.ts";
 import { tolerateFullDisk, unlessDiskIsFull } from "../full-disk.ts";
@@ -32,11 +34,13 @@ import type { MachineInput } from "../processes/home.ts";
 import { writeLogStoreFiles } from "../processes/log-store.ts";
 import { hasOwnRuntime } from "../processes/node.ts";
 import { machineProcesses } from "../processes/table.ts";
+import { restoreRelease } from "../rollout/restore-release.ts";
 import { renewAlone } from "../rotation/all-certificates.ts";
 import { loadSettings, type MachineSettings, saveSettings } from "../settings/machine-settings.ts";
 import { checkCrashLoops } from "../status/checks.ts";
 import { withoutIgnored } from "../status/host-problems.ts";
 import type { RunningTask } from "../task.ts";
+import { prepareDataDirectory, watchDataDirectory } from "./data-directory-task.ts";
 import { describeMachine } from "./describe-machine.ts";
 import { followOwnAddress } from "./follow-address.ts";
 import { maintenanceProcesses } from "./maintenance.ts";
@@ -53,7 +57,7 @@ export type RunningMachine = {
 export type RunOptions = {
   /** Told why the machine waits, or may not run. */
   readonly say?: (text: string) => void;
-  /** Ends the wait for the machine's address. */
+  /** Ends the wait for the machine's disks and address. */
   readonly signal?: AbortSignal;
 };
 
@@ -67,9 +71,10 @@ export async function runMachine(
   { say = () => undefined, signal }: RunOptions = {},
 ): Promise<RunningMachine> {
   // Certificates, listeners and flags all hold the machine's address, so a move replaces the agent. Pods keep running.
+  // The agent is also replaced when its data directory is erased, since every process has files open there.
   // If the new one cannot start, the unhandled rejection ends the process, and its service starts it again.
-  let moving = Promise.resolve();
-  const move = async (news: string): Promise<void> => {
+  let replacing = Promise.resolve();
+  const replace = async (news: string): Promise<void> => {
     say(news);
     await agent.stop();
     try {
@@ -78,7 +83,7 @@ export async function runMachine(
       if (signal?.aborted !== true) throw error;
     }
   };
-  const options: StartOptions = { say, signal, onDown, onMove: (news) => void (moving = move(news)) };
+  const options: StartOptions = { say, signal, onDown, onOutdated: (news) => void (replacing = replace(news)) };
   let agent = await startAgent(files, options);
   return {
     get settings() {
@@ -87,18 +92,21 @@ export async function runMachine(
     get supervisor() {
       return agent.supervisor;
     },
-    stop: () => moving.then(() => agent.stop()),
+    stop: () => replacing.then(() => agent.stop()),
   };
 }
 
-type StartOptions = Pick<AgentOptions, "say" | "onMove"> & {
+type StartOptions = Pick<AgentOptions, "say" | "onOutdated"> & {
   readonly signal: AbortSignal | undefined;
   readonly onDown: () => void;
 };
 
-async function startAgent(files: MachineFiles, { say, signal, onDown, onMove }: StartOptions): Promise<RunningMachine> {
+async function startAgent(files: MachineFiles, options: StartOptions): Promise<RunningMachine> {
+  const { say, signal, onDown, onOutdated } = options;
+  await awaitDataMounts(files, say, signal);
+  await restoreRelease(files, say);
   const stored = loadSettings(files.settings);
-  const settings = await awaitOwnAddress(stored, say, signal);
+  const settings = withExistingStore(await awaitOwnAddress(stored, say, signal));
   // A command that is under way owns the file.
   if (settings.address !== stored.address || stored.operation === undefined)
     unlessDiskIsFull(() => saveSettings(files.settings, settings));
@@ -108,10 +116,11 @@ async function startAgent(files: MachineFiles, { say, signal, onDown, onMove }: 
     chmodSync(directory, 0o711);
   }
   await stopLeftovers(layout.processesFile, layout.dataDir, isHere);
+  await prepareDataDirectory(files, settings, say);
   const facts = await machineFacts(files);
   const mayRun = clearanceOf(facts).run !== "nothing";
   const [input] = await Promise.all([mayRun ? prepare(files, settings) : undefined, ensureBundles()]);
-  const agent = new Agent({ files, settings, facts, input, say, onMove });
+  const agent = new Agent({ files, settings, facts, input, say, onOutdated });
   await agent.start(onDown);
   return { settings, supervisor: agent.supervisor, stop: () => agent.stop() };
 }
@@ -123,8 +132,8 @@ type AgentOptions = {
   /** Undefined on a machine that may run nothing. */
   readonly input: MachineInput | undefined;
   readonly say: (text: string) => void;
-  /** Called when the machine has another address, which this agent cannot use. */
-  readonly onMove: (news: string) => void;
+  /** Called when the machine has another address, or has lost its files, so that another agent must take over. */
+  readonly onOutdated: (news: string) => void;
 };
 
 class Agent {
@@ -218,6 +227,7 @@ class Agent {
     this.#tasks = [
       ...tasksOf(settings).map((start) => start(context)),
       followOwnAddress(this.#options),
+      watchDataDirectory(this.#options),
       findSilentNodes(context, (addresses) => this.#discovery.setSilentNodes(addresses)),
     ].filter((task) => task !== undefined);
   }

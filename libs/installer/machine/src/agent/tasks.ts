@@ -24,6 +24,7 @@ import { keepChecking } from "../status/checks-task.ts";
 import { compareFlagFiles } from "../status/flag-files-task.ts";
 import { publishMachineReport } from "../status/report-task.ts";
 import type { AgentTask } from "../task.ts";
+import { recordPeers } from "./data-directory-task.ts";
 import { keepImages } from "./images-task.ts";
 import { applyManifests } from "./manifests-task.ts";
 import { promoteWhenReady } from "./promotion-task.ts";
@@ -50,6 +51,7 @@ const standbyTasks: readonly AgentTask[] = [followFlagFiles, keepCheckingStandby
 
 const storeOnlyTasks: readonly AgentTask[] = [
   promoteWhenReady,
+  recordPeers,
   installDeliveries,
   serveRollouts,
   keepChecking,
@@ -60,6 +62,7 @@ const storeOnlyTasks: readonly AgentTask[] = [
 const nodeTasks: readonly AgentTask[] = [
   protectMachine,
   promoteWhenReady,
+  recordPeers,
   keepCertificatesRenewed,
   deliverCertificates,
   keepClusterAccess,

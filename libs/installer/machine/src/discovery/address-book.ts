@@ -21,6 +21,11 @@ export class AddressBook {
     );
   }
 
+  /** Addresses by the machines' names. */
+  get entries(): ReadonlyMap<string, string> {
+    return this.#entries;
+  }
+
   get addresses(): readonly string[] {
     return [...this.#entries.values()];
   }

@@ -17,6 +17,7 @@ import {
 import { ownEndpointOf, sharedEndpointOf } from "../api/server-addresses.ts";
 import { newCertificateKey, uploadCerts } from "../api/shared-secrets.ts";
 import { grantAdmins } from "../credentials/grant-admins.ts";
+import { allowNewCluster, forbidNewCluster } from "../data-directory/store-start.ts";
 import type { MachineFiles } from "../files.ts";
 import { withIpv6Address } from "../host/ipv6-address.ts";
 import { labelControlPlane } from "../lifecycle/api-steps.ts";
@@ -133,10 +134,14 @@ export const initPhases: readonly Phase<InitRequest>[] = [
       const { perform } = portsOf(request, "control-plane");
       // Not in `certs`, which a user with an external CA skips. In a cluster that runs, the agents agree on the keys.
       const present = findSettings(request.files.settings);
-      if (present === undefined || present.operation?.kind === "init") ensureEncryptionFiles(request.files);
+      if (present === undefined || present.operation?.kind === "init") {
+        ensureEncryptionFiles(request.files);
+        allowNewCluster(request.files);
+      }
       await perform({ kind: "save-settings", settings: request.settings });
       await perform({ kind: "start" });
       await perform({ kind: "await-api" });
+      forbidNewCluster(request.files);
       await asAdmin(request, "control-plane", (client) => grantAdmins(client, request.files));
     },
   },

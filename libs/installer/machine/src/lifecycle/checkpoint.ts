@@ -17,6 +17,7 @@ import { removePodLogs, removePods } from "../host/remove-pods.ts";
 import { hasSystemd, removeService } from "../host/service.ts";
 import { deletedVolumesFolders, describeVolumes, volumesFolder } from "../host/volume-data.ts";
 import { apiServersFile } from "../load-balancer/api-server-tracker.ts";
+import { packagesFolder } from "../releases/selection.ts";
 import { loadSettings, saveSettings } from "../settings/machine-settings.ts";
 
 const everything = { recursive: true, force: true } as const;
@@ -124,7 +125,7 @@ export async function wipe(files: MachineFiles, say: Say, deletesData = false): 
   removePodLogs(files);
   await uninstallService(files);
   wipeKubelet(files, say, deletesData);
-  const folders = [files.layout.dataDir, files.runtime, kubernetesFolder(files)];
+  const folders = [files.layout.dataDir, packagesFolder(files), files.runtime, kubernetesFolder(files)];
   for (const path of folders) removePath(path);
   for (const path of ["run/keelson-pod-network", "var/cache/keelson"]) removePath(join(files.root, path));
   for (const path of [dirname(files.runtime), files.clusterManifests]) removeIfEmpty(path);

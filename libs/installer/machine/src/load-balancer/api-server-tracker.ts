@@ -129,6 +129,7 @@ export function knownApiServers(files: MachineFiles, { apiServers }: MachineSett
   return [...new Set([...rememberedServers(files), ...apiServers])];
 }
 
-function rememberedServers(files: MachineFiles): readonly string[] {
+/** Those that the API has named. */
+export function rememberedServers(files: MachineFiles): readonly string[] {
   return (tryParseJson(tryReadText(apiServersFile(files))) ?? []) as readonly string[];
 }

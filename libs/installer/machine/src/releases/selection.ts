@@ -26,8 +26,21 @@ export function releaseFolder(files: MachineFiles, digest: string): string {
   return join(releasesFolder(files), digest);
 }
 
-function selectionFile(files: MachineFiles): string {
+export function selectionFile(files: MachineFiles): string {
   return join(releasesFolder(files), "selection.json");
+}
+
+/** Holds what is needed to unpack and select a release again, outside the data directory. */
+export function packagesFolder({ layout }: MachineFiles): string {
+  return `${layout.dataDir}-packages`;
+}
+
+export function keptPackage(files: MachineFiles, digest: string): string {
+  return join(packagesFolder(files), `${digest}.deb`);
+}
+
+export function selectionCopy(files: MachineFiles): string {
+  return join(packagesFolder(files), "selection.json");
 }
 
 /** The release of this process. */
@@ -66,6 +79,7 @@ export function selectRelease(files: MachineFiles, current: Release, candidate?:
     installedCommand: commandOfRelease(files, { version: productVersion }),
   };
   writeWhole(selectionFile(files), `${JSON.stringify(selection)}\n`);
+  writeWhole(selectionCopy(files), `${JSON.stringify({ ...selection, candidate: undefined })}\n`);
 }
 
 /** For the agent: replaces this process with the selected release, unless it is that release. */

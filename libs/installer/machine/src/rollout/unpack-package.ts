@@ -8,8 +8,17 @@ import { renameDurably } from "@keelson/adapters/whole-file";
 import { AppError } from "@keelson/base";
 import type { Release } from "@keelson/lifecycle";
 import type { MachineFiles } from "../files.ts";
+import { entriesOf } from "../host/empty-folders.ts";
 import { changeTimeoutMs, hostPrograms } from "../host/host-programs.ts";
-import { commandOfRelease, currentRelease, ownRelease, releaseFolder, releasesFolder } from "../releases/selection.ts";
+import {
+  commandOfRelease,
+  currentRelease,
+  keptPackage,
+  ownRelease,
+  packagesFolder,
+  releaseFolder,
+  releasesFolder,
+} from "../releases/selection.ts";
 import { packageBytesMax } from "./limits.ts";
 
 const everything = { recursive: true, force: true } as const;
@@ -21,16 +30,29 @@ export async function unpackPackage(
   pieces: AsyncIterable<Uint8Array>,
 ): Promise<void> {
   await removeUnusedReleases(files);
+  mkdirSync(packagesFolder(files), { recursive: true, mode: 0o700 });
+  const draft = `${keptPackage(files, digest)}.new`;
+  try {
+    await pipeline(verified(pieces, digest), createWriteStream(draft, { mode: 0o600 }));
+    renameDurably(draft, keptPackage(files, digest));
+    await extractKeptPackage(files, digest);
+  } catch (error) {
+    for (const path of [draft, keptPackage(files, digest)]) await rm(path, everything);
+    throw error;
+  }
+}
+
+/** Throws AppError `rollout.bad-package`. */
+export async function extractKeptPackage(files: MachineFiles, digest: string): Promise<void> {
   mkdirSync(releasesFolder(files), { recursive: true });
   const folder = releaseFolder(files, digest);
-  const [file, draft] = [`${folder}.deb`, `${folder}.new`];
+  const draft = `${folder}.new`;
   try {
-    await pipeline(verified(pieces, digest), createWriteStream(file, { mode: 0o600 }));
-    await run("cannot unpack the package", ["dpkg-deb", "--extract", file, draft]);
+    await run("cannot unpack the package", ["dpkg-deb", "--extract", keptPackage(files, digest), draft]);
     await run("cannot write the package's files", ["sync", "--file-system", draft]);
     renameDurably(draft, folder);
   } finally {
-    for (const path of [file, draft]) await rm(path, everything);
+    await rm(draft, everything);
   }
 }
 
@@ -58,6 +80,9 @@ export async function removeUnusedReleases(files: MachineFiles): Promise<void> {
     }
     await rm(doomed, everything);
   }
+  const kept = used.map((digest) => keptPackage(files, digest ?? ""));
+  for (const path of entriesOf(packagesFolder(files)))
+    if (/\.deb(\.new)?$/.test(path) && !kept.includes(path)) await rm(path, everything);
 }
 
 async function* verified(pieces: AsyncIterable<Uint8Array>, digest: string): AsyncIterable<Uint8Array> {

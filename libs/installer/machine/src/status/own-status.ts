@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
 import { askControl, type ClusterReport, layoutOf } from "@keelson/supervisor";
+import { unmountedDiskProblem } from "../data-directory/data-mounts.ts";
 import { type MachineFiles, machineFiles } from "../files.ts";
 import { hasSystemd, type MachineReport } from "../host/service.ts";
 import type { Problem } from "../problem.ts";
@@ -58,7 +59,10 @@ export async function readOwnStatus(dataDir: string): Promise<OwnStatus> {
   const asksApi = settings.role === "worker" && !(report instanceof AppError);
   const ofApi = asksApi ? await apiProblems(files, report.apiservers) : [];
   const ofClock = validityProblems(files, settings);
-  const ofAgent = report instanceof AppError ? [serviceProblem(files, report)] : (report.problems ?? []);
+  const ofAgent =
+    report instanceof AppError
+      ? [unmountedDiskProblem(files) ?? serviceProblem(files, report)]
+      : (report.problems ?? []);
   const isOutdated = (problem: Problem): boolean =>
     ["Firewall", "DiskSpace", "Rollout", "NodeUnreachable", "NodeProbes"].includes(problem.check) ||
     isAboutValidity(problem);

@@ -3,6 +3,7 @@ import { hostname } from "node:os";
 import { startGcTuning, takeServiceManager } from "@keelson/adapters/node";
 import { AppError, messageOf } from "@keelson/base";
 import {
+  awaitDataMounts,
   findSettings,
   handOverAgent,
   leaveCluster,
@@ -11,6 +12,7 @@ import {
   type MachineFiles,
   type MachineSettings,
   resetMachine,
+  restoreRelease,
   rootFlag,
   runMachine,
   type RunningMachine,
@@ -47,6 +49,9 @@ install runs this command.\n\n${flagsHelp(rootFlag)}`,
   flags: rootFlag,
   run: async (argv, context) => {
     const files = machineFiles(readWords(rootFlag, argv, 0).values.root);
+    // The selected release is in the data directory.
+    await awaitDataMounts(files, context.problem);
+    await restoreRelease(files, context.problem);
     handOverAgent(files, ["machine", "run", ...argv]);
     // Without systemd they are a file, and a full disk must not end the agent.
     for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
