@@ -1,7 +1,7 @@
 // A PostgreSQL image made of the files that Debian's packages installed on this machine, so that no registry is needed.
 import { execFileSync } from "node:child_process";
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { basename, dirname, join, relative } from "node:path";
 import { architectureHere, directory, ensureArchive, file, program, type TarEntry } from "@keelson/images";
 
 export const postgresImage = "keelson.local/postgres:1";
@@ -32,19 +32,25 @@ fi
 exec postgres -c listen_addresses='*' -c unix_socket_directories=/tmp "$@"
 `;
 
+/** What Debian's Patroni imports, besides the standard library. */
+const pythonPackages = /^(patroni|yaml|psycopg2|psutil|urllib3|dateutil|six|pkg_resources)\b/;
+
 /** Writes the image's archive into `folder` and returns its path. */
-export function buildPostgresImage(folder: string, programs: string): Promise<string> {
+export function buildPostgresImage(folder: string, programs: string, { hasPatroni = false } = {}): Promise<string> {
   const home = dirname(programs);
+  const ofPatroni = hasPatroni ? patroniFiles(programs) : { binaries: [], others: [] };
   const binaries = [
     ...["postgres", "initdb", "pg_isready"].map((name) => join(programs, name)),
     ...["plpgsql.so", "dict_snowball.so"].map((name) => join(home, "lib", name)),
     ...["sh", "mv", "rm", "sync"].map((name) => `/bin/${name}`),
+    ...ofPatroni.binaries,
   ];
   const paths = new Set([
     ...binaries,
     ...binaries.flatMap(librariesOf),
     ...filesBelow(home.replace("/usr/lib/", "/usr/share/")).filter((path) => !path.includes("/man/")),
     "/usr/share/zoneinfo/UTC",
+    ...ofPatroni.others,
   ]);
   const files: readonly TarEntry[] = [
     ...[...paths].map((path) => file(path.slice(1), readFileSync(path), statSync(path).mode & 0o755)),
@@ -58,10 +64,26 @@ export function buildPostgresImage(folder: string, programs: string): Promise<st
     layers: [[...folders.map((path) => directory(path)), directory("tmp", 0o1777), ...files]],
     config: {
       Entrypoint: ["/bin/entrypoint"],
-      Env: [`PATH=${programs}:/bin`, "PGDATA=/data/postgres"],
+      Env: [`PATH=${programs}:/bin:/usr/bin`, "PGDATA=/data/postgres"],
       User: `${postgresUid}:${postgresUid}`,
     },
   });
+}
+
+function patroniFiles(programs: string): { readonly binaries: readonly string[]; readonly others: readonly string[] } {
+  const packages = "/usr/lib/python3/dist-packages";
+  const standardLibrary = `/usr/lib/${basename(realpathSync("/usr/bin/python3"))}`;
+  const modules = [
+    ...filesBelow(standardLibrary).filter((path) => !/\/(test|config-[^/]+)\/|sitecustomize/.test(path)),
+    ...filesBelow(packages).filter((path) => pythonPackages.test(relative(packages, path))),
+  ];
+  const binaries = [
+    "/usr/bin/python3",
+    ...["pg_ctl", "pg_controldata", "pg_basebackup", "pg_rewind", "pg_waldump"].map((name) => join(programs, name)),
+    join(dirname(programs), "lib/libpqwalreceiver.so"),
+    ...modules.filter((path) => path.endsWith(".so")),
+  ];
+  return { binaries, others: ["/usr/bin/patroni", ...modules] };
 }
 
 function librariesOf(path: string): readonly string[] {
