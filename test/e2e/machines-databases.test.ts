@@ -156,7 +156,9 @@ async function lateCommitsOfHungPrimary(annotations: object): Promise<readonly C
   await sleep(3_000);
   await lab.run(primary.node, [...runtime, "task", "kill", "-s", "SIGKILL", primary.container]);
   const after = ({ atMs }: Commit): string => `${((atMs - startedMs) / 1_000).toFixed(1)} s`;
-  say(`the old primary's last commit was after ${after(atOld.commits.at(-1) ?? first)}, the new one's first after ${after(first)}`);
+  say(
+    `the old primary's last commit was after ${after(atOld.commits.at(-1) ?? first)}, the new one's first after ${after(first)}`,
+  );
   return atOld.commits.filter(({ atMs }) => atMs > first.atMs);
 }
 
@@ -226,7 +228,8 @@ async function awaitReturn(node: string): Promise<void> {
 type Placement = { readonly node: string; readonly address: string; readonly container: string };
 
 async function podOf(selector: string): Promise<Placement> {
-  const row = "jsonpath={range .items[*]}{.spec.nodeName} {.status.podIP} {.status.containerStatuses[0].containerID}{end}";
+  const row =
+    "jsonpath={range .items[*]}{.spec.nodeName} {.status.podIP} {.status.containerStatuses[0].containerID}{end}";
   const find = async (): Promise<Placement | undefined> => {
     const text = await lab.kubectl(by, "get", "pods", "-l", selector, "-o", row);
     const [, node, address = "", container = ""] = /^(\S+) (\S+) containerd:..(\w{64})$/.exec(text) ?? [];

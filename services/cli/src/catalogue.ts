@@ -36,6 +36,7 @@ import { machineApplyCommand } from "./commands/machine/apply.ts";
 import { initCommand } from "./commands/machine/init.ts";
 import { joinCommand } from "./commands/machine/join.ts";
 import { leaveCommand, machineRunCommand, resetCommand } from "./commands/machine/machine.ts";
+import { rebootCommand } from "./commands/machine/reboot.ts";
 import { reconfigureCommand } from "./commands/machine/reconfigure.ts";
 import { tokenCreateCommand, tokenDeleteCommand, tokenListCommand } from "./commands/machine/token.ts";
 import { upgradeCommand } from "./commands/machine/upgrade.ts";
@@ -111,6 +112,7 @@ export const commands: readonly Command[] = [
   resetCommand,
   upgradeCommand,
   reconfigureCommand,
+  rebootCommand,
   tokenCreateCommand,
   tokenListCommand,
   tokenDeleteCommand,

@@ -46,6 +46,7 @@ export const commandModules: Readonly<Record<string, () => Promise<object>>> = {
   node: () => import("./commands/node.ts"),
   pause: () => import("./commands/running.ts"),
   plan: () => import("./commands/plan.ts"),
+  reboot: () => import("./commands/machine/reboot.ts"),
   reconfigure: () => import("./commands/machine/reconfigure.ts"),
   record: () => import("./commands/history/record.ts"),
   relay: () => import("./commands/relay.ts"),
@@ -94,7 +95,19 @@ const linuxCommands = [
     "takeover",
     "chaos",
   ],
-  ...["init", "join", "leave", "reset", "upgrade", "reconfigure", "machine", "store up", "relay up", "relay down"],
+  ...[
+    "init",
+    "join",
+    "leave",
+    "reset",
+    "upgrade",
+    "reconfigure",
+    "reboot",
+    "machine",
+    "store up",
+    "relay up",
+    "relay down",
+  ],
 ];
 
 export async function findCommand(argv: readonly string[]): Promise<Command | undefined> {

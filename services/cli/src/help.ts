@@ -40,7 +40,10 @@ const sections: readonly (readonly [title: string, entries: readonly string[]])[
   ["Follow changes from your own services", ["feed", "relay"]],
   ["Test an operator", ["envtest", "test-cluster", "chaos operator"]],
   ["Run a cluster on this machine", ["up", "down", "status", "start", "stop", "kill", "pause", "resume", "node"]],
-  ["Run a cluster of several machines", ["init", "join", "leave", "reset", "upgrade", "reconfigure", "token"]],
+  [
+    "Run a cluster of several machines",
+    ["init", "join", "leave", "reset", "upgrade", "reconfigure", "reboot", "token"],
+  ],
   ["Inject faults into a cluster", ["chaos"]],
   ["Back up and restore", ["backup", "restore"]],
   ["Manage images and credentials", ["image", "certs", "kubeconfig"]],

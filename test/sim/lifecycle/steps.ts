@@ -93,6 +93,9 @@ export function attemptStep({ world, machine, backup }: Site, step: Step, proces
       });
     case "save-rollback-point":
       return write({ rollbackPoint: step.point });
+    // The rollout model then takes the machine down.
+    case "reboot":
+      return write({ rebootedFor: step.id });
     case "hold-steady":
       if (isServing && isHealthy(step.except)) return true;
       throw new AppError("machine.service", "a process exited soon after it was ready");

@@ -49,6 +49,8 @@ export type Disk = Files & {
   readonly staged?: StoreData | undefined;
   readonly selection?: Selection<Process>;
   readonly rollbackPoint?: RollbackPoint;
+  /** The ID of a rollout. */
+  readonly rebootedFor?: string;
   readonly checkpoints: Readonly<Record<string, Files & { readonly data?: StoreData | undefined }>>;
 };
 

@@ -17,7 +17,7 @@ export { obstacleToTakingOver, type RestoreSource } from "./plans/restore.ts";
 export type { LifecyclePorts, LockAttempt, RunningStore, Survey } from "./ports.ts";
 export { isEarlierVersion, type Release, releaseToStart, type Selection } from "./release.ts";
 export { carryOut, fulfils, type ChangeFacts } from "./rollout/carry-out.ts";
-export { rollBackRollout, rollOut, type RolloutRequest } from "./rollout/coordinator.ts";
+export { finishReboot, rollBackRollout, rollOut, type RolloutRequest } from "./rollout/coordinator.ts";
 export type { ClusterStep, ListedMachine } from "./rollout/plan-rollout.ts";
 export type { RolloutPorts } from "./rollout/ports.ts";
 export type {
@@ -30,7 +30,7 @@ export type {
   Rollout,
   Target,
 } from "./rollout/rollout.ts";
-export { commandOf, describeChange } from "./rollout/rollout.ts";
+export { commandOf, describeChange, undoCommandOf } from "./rollout/rollout.ts";
 export { runPlan, withRollback } from "./run-plan.ts";
 export {
   clusterIdOf,

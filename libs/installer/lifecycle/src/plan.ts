@@ -34,6 +34,8 @@ export type MachineStep =
   /** The agent starts with `candidate` for as long as this command lives, and otherwise with `current`. */
   | { readonly kind: "select-release"; readonly current: Release; readonly candidate?: Release }
   | { readonly kind: "save-rollback-point"; readonly point: RollbackPoint }
+  /** `id`: of the rollout. Unless `command` leaves the machine up, the plan ends here with its process. */
+  | { readonly kind: "reboot"; readonly id: string; readonly command: string | undefined }
   /** Removes containers, service and files; the settings go last. */
   | { readonly kind: "wipe" };
 

@@ -14,6 +14,8 @@ export type AgentContext = {
   readonly problems: () => readonly Problem[];
   /** `host:port` of each. */
   readonly apiServers: () => readonly string[];
+  /** Writes a line to the agent's log. */
+  readonly say: (text: string) => void;
 };
 
 export type RunningTask = {

@@ -30,6 +30,7 @@ export class RolloutCluster {
   readonly cordoned = new Set<string>();
   /** Names of the machines that were restarted, in order. */
   readonly restarted: string[] = [];
+  onReboot: (machine: Machine) => void = () => undefined;
   readonly #world: World;
   readonly #prng: Prng;
   readonly #inject: Injector;
@@ -103,7 +104,8 @@ export class RolloutCluster {
       diedMs: undefined,
       beforeStep: () => this.#inject("before", machine, process),
       afterStep: ({ kind }) => {
-        if (kind === "restart") this.restarted.push(machine.name);
+        if (kind === "restart" || kind === "reboot") this.restarted.push(machine.name);
+        if (kind === "reboot") this.onReboot(machine);
         this.#inject("after", machine, process);
       },
       aroundAttempt: (_, attempt) => attempt(),
@@ -176,6 +178,7 @@ function factsOf({ disk }: Machine): ChangeFacts {
     release: disk.selection?.current ?? installedRelease,
     architecture: "amd64",
     rollbackPoint: disk.rollbackPoint,
+    rebootedFor: disk.rebootedFor,
     withFlags: (settings, flags) => ({
       ...settings,
       cluster: { ...settings.cluster, historyMs: Number(flags["history"]) },

@@ -8,7 +8,7 @@ test.each(Object.keys(rolloutScenarios))("%s", async (scenario) => {
   expect((await runRolloutModel(1, { scenario, faults: [] })).violation).toBeUndefined();
 });
 
-test.each(["a release that crashes on workers soon after it was ready", "a good setting"])(
+test.each(["a release that crashes on workers soon after it was ready", "a good setting", "a reboot"])(
   "%s, interrupted at every step",
   async (scenario) => {
     let at = 0;
@@ -18,7 +18,7 @@ test.each(["a release that crashes on workers soon after it was ready", "a good 
       expect(violation, `${kind} at step ${at}`).toBeUndefined();
       if (!wasFaulted) break;
     }
-    expect(at).toBeGreaterThan(40);
+    expect(at).toBeGreaterThan(scenario === "a reboot" ? 20 : 40);
   },
 );
 

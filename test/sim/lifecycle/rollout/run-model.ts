@@ -3,6 +3,7 @@
 import { AppError, createPrng, must, type Prng } from "@keelson/base";
 import {
   type Change,
+  finishReboot,
   type MachineSettings,
   type Release,
   rollBackRollout,
@@ -47,6 +48,7 @@ export const rolloutScenarios: Readonly<Record<string, RolloutScenario>> = {
   },
   "a good setting": { change: reconfigure },
   "a setting that breaks workers": { change: reconfigure, defect: atOnce, on: ["worker-1"] },
+  "a reboot": { change: { kind: "reboot" } },
 };
 
 /** `kill-*`: the coordinator or the job, whichever takes the step. `lose-answer`: the step has its effect, and fails. */
@@ -68,7 +70,7 @@ const stepsMax = 70;
 const commandsMax = 12;
 const offMs = 20_000;
 const runLimitMs = 24 * 3_600_000;
-const request: RolloutRequest = {
+const request: Omit<RolloutRequest, "ownName"> = {
   holder: "",
   skip: [],
   drains: true,
@@ -101,6 +103,7 @@ class RolloutModel {
   readonly #faults: readonly RolloutFault[];
   readonly #injected = new Set<RolloutFault["kind"]>();
   #coordinator: Process | undefined;
+  #coordinatorName = "";
   #steps = 0;
 
   constructor(prng: Prng, { scenario, faults }: RolloutOptions) {
@@ -111,6 +114,7 @@ class RolloutModel {
     this.#operator = new Operator(this.#world, prng.fork("operator"));
     this.#cluster = new RolloutCluster(this.#world, prng.fork("cluster"), (...site) => this.#inject(...site));
     this.#cluster.hasSlowMachines = faults.length > 1;
+    this.#cluster.onReboot = (machine) => this.#reboot(machine);
     const ignore = (): void => undefined;
     this.#world.observer = { onChange: ignore, onStoreStart: ignore, onWait: ignore, onTick: () => this.#tick() };
     const { defect, on = names } = this.#scenario;
@@ -134,6 +138,7 @@ class RolloutModel {
     for (let typed = 0; typed < commandsMax; typed++) {
       const outcome = await this.#type();
       this.#operator.count(`rollout ${outcome}`);
+      if (await this.#hasFinishedReboot()) return this.#checkEnd("complete", typed);
       if (outcome === "complete" || outcome === "rolled back") return this.#checkEnd(outcome, typed);
       // Without a quorum the command cannot start: the manual says what to do on the machines.
       const isStuck = this.#world.live === undefined && this.#injected.size > 0 && losesQuorum(this.#scenario);
@@ -146,22 +151,21 @@ class RolloutModel {
   async #type(): Promise<"complete" | "rolled back" | "killed" | "paused"> {
     const host = this.#world.machines.slice(0, 3).filter(({ isOn }) => isOn);
     if (host.length === 0) return "paused";
-    const { ports, process } = this.#cluster.coordinator(this.#prng.pick(host));
+    const own = this.#prng.pick(host);
+    const { ports, process } = this.#cluster.coordinator(own);
+    this.#coordinatorName = own.name;
+    const typed = { ...request, ownName: own.name };
     this.#coordinator = process;
     const { change } = this.#scenario;
     const command =
       this.#cluster.rollout?.direction === "back"
-        ? rollBackRollout(ports, change.kind, request).then(() => "rolled back" as const)
-        : rollOut(ports, change, request).then(() => "complete" as const);
+        ? rollBackRollout(ports, change.kind, typed).then(() => "rolled back" as const)
+        : rollOut(ports, change, typed).then(() => "complete" as const);
     const ended = command.catch((error: unknown) => {
       if (!(error instanceof AppError)) throw error;
       return error.code === "rollout.rolled-back" ? ("rolled back" as const) : ("paused" as const);
     });
-    const killed = async (): Promise<"killed"> => {
-      while (process.diedMs === undefined) await this.#world.sleep(2_000);
-      return "killed";
-    };
-    return Promise.race([ended, killed()]).finally(() => this.#cluster.kill(process));
+    return Promise.race([ended, this.#untilKilled(process)]).finally(() => this.#cluster.kill(process));
   }
 
   #inject(moment: "before" | "after", machine: Machine, process: Process): void {
@@ -178,6 +182,39 @@ class RolloutModel {
         this.#cutPower(this.#prng.pick(this.#world.machines.filter((one) => one !== machine)));
       else this.#cluster.kill(kind === "kill-coordinator" ? must(this.#coordinator, "a command was typed") : process);
     }
+  }
+
+  #reboot(machine: Machine): void {
+    const others = this.#world.machines.slice(0, 3).filter((one) => one !== machine);
+    // A member that is lost after the job has looked is no fault of the rollout.
+    if (machine.name.startsWith("cp-") && !this.#injected.has("lose-other"))
+      this.#operator.check(
+        others.every(({ isOn }) => isOn),
+        "a member reboots while another is down",
+      );
+    this.#operator.check(this.#cluster.cordoned.has(machine.name), "a machine reboots that was not drained");
+    this.#cutPower(machine);
+  }
+
+  /** What the agents do after their boot, and the operator sees in the status. */
+  async #hasFinishedReboot(): Promise<boolean> {
+    if (this.#cluster.restarted.length === 0 || this.#scenario.change.kind !== "reboot") return false;
+    await this.#world.sleep(2 * offMs);
+    for (const machine of this.#world.machines.slice(0, 3)) {
+      const id = machine.disk.rebootedFor;
+      if (id === undefined || !machine.isOn) continue;
+      const { ports, process } = this.#cluster.coordinator(machine);
+      const finishing = finishReboot(ports, { ...request, id, ownName: machine.name }).catch((error: unknown) => {
+        if (!(error instanceof AppError)) throw error;
+      });
+      await Promise.race([finishing, this.#untilKilled(process)]).finally(() => this.#cluster.kill(process));
+    }
+    return this.#cluster.rollout === undefined;
+  }
+
+  async #untilKilled(process: Process): Promise<"killed"> {
+    while (process.diedMs === undefined) await this.#world.sleep(2_000);
+    return "killed";
   }
 
   #cutPower(machine: Machine): void {
@@ -202,7 +239,10 @@ class RolloutModel {
     operator.check(cluster.busyMachines.length <= 1, "two machines restart at once");
     operator.check(cluster.cordoned.size <= 1, "two nodes are drained at once");
     for (const machine of cluster.busyMachines) {
-      operator.check(cluster.backups > 0, "a machine changes before the backup");
+      operator.check(
+        cluster.backups > 0 || this.#scenario.change.kind === "reboot",
+        "a machine changes before the backup",
+      );
       operator.check(cluster.isPrepared(machine), "a machine changes that was not prepared");
       const isRecorded = cluster.rollout?.begun.some(({ name }) => name === machine.name);
       operator.check(isRecorded === true, "a machine changes that a rollback would not find");
@@ -232,13 +272,15 @@ class RolloutModel {
         "a bad change was not rolled back",
       );
     if (isUndisturbed) operator.check(typed === 0, "the rollout needed its operator");
+    const isReboot = this.#scenario.change.kind === "reboot";
+    const own = isReboot ? [this.#coordinatorName] : [];
+    const order = [...["cp-2", "cp-3", "cp-1", "worker-1"].filter((name) => !own.includes(name)), ...own];
     if (isUndisturbed && defect === undefined)
-      operator.check(
-        cluster.restarted.join() === "cp-2,cp-3,cp-1,worker-1",
-        `the order was ${cluster.restarted.join()}`,
-      );
+      operator.check(cluster.restarted.join() === order.join(), `the order was ${cluster.restarted.join()}`);
     operator.check(cluster.rollout === undefined, "the rollout is still stored");
     operator.check(cluster.cordoned.size === 0, "a node stays cordoned");
+    if (isReboot)
+      return operator.check(cluster.restarted.toSorted().join() === names.join(), "not each machine has rebooted once");
     await this.#world.sleep(this.#world.machines.every(({ isOn }) => isOn) ? 0 : offMs);
     for (const { name, agent, disk } of this.#world.machines) {
       const settings = must(disk.settings, "the machine is in the cluster");

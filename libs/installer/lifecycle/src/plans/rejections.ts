@@ -29,6 +29,16 @@ export function noQuorum({ members }: StoreFacts): Rejection {
   );
 }
 
+/** Undefined if the store keeps its quorum without any one voter. */
+export function tooFewVoters(members: readonly Member[]): Rejection | undefined {
+  const voters = members.filter(({ isLearner }) => !isLearner).map(nameOf);
+  if (voters.length >= 3) return undefined;
+  return reject(
+    "machine.no-majority",
+    `the store would lose its quorum without ${voters.join(" or ")}: that needs three members. Add members, or pass --skip ${voters.join(",")} and reboot those by hand`,
+  );
+}
+
 export function lockLost(): AppError {
   return new AppError(
     "machine.not-now",

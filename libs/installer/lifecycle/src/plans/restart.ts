@@ -1,11 +1,11 @@
-// `keelson upgrade` and `keelson reconfigure`: the machine restarts with another release or other settings. A control
-// plane does so only while every other one is up.
+// `keelson upgrade`, `reconfigure` and `reboot`: the machine restarts, perhaps with another release or other settings. A
+// control plane does so only while every other one is up.
 import { AppError } from "@keelson/base";
 import { isSuperseded, type MachineFacts, ownMember, type StoreFacts, votersDown } from "../facts.ts";
 import { type Plan, reject, type Rejection, save, type Step } from "../plan.ts";
 import type { Release } from "../release.ts";
-import { type MachineSettings, withoutOperation } from "../settings.ts";
-import { areDown, inNoCluster, noQuorum, startOrRemove, superseded, unfinished } from "./rejections.ts";
+import { hasStoreMember, type MachineSettings, withoutOperation } from "../settings.ts";
+import { areDown, inNoCluster, noQuorum, startOrRemove, superseded, tooFewVoters, unfinished } from "./rejections.ts";
 
 export type RestartFacts = { readonly machine: MachineFacts; readonly store: StoreFacts };
 
@@ -83,6 +83,25 @@ export function planReconfigure(
     finish: isRepair ? [{ kind: "await-processes" }, ...publish] : [],
     notes: notesOf(facts),
   };
+}
+
+/** A reboot repairs no setting and takes minutes, so unlike a restart it is never allowed to cost the quorum. */
+export function planReboot(
+  { machine, store }: RestartFacts,
+  step: Extract<Step, { kind: "reboot" }>,
+): Plan | Rejection {
+  const { settings } = machine;
+  if (settings === undefined) return inNoCluster;
+  if (settings.operation !== undefined) return unfinished(settings.operation);
+  if (!hasStoreMember(settings)) return { steps: [step] };
+  if (isSuperseded(machine)) return superseded;
+  if (!store.hasQuorum) return noQuorum(store);
+  const own = ownMember(machine, store);
+  if (own?.isLearner === true) return { steps: [step] };
+  const down = votersDown(store.members).filter((member) => member !== own);
+  const [first] = down;
+  if (first !== undefined) return reject("machine.not-now", `${areDown(down)}: first ${startOrRemove(first)}`);
+  return tooFewVoters(store.members) ?? { steps: [step] };
 }
 
 /** After an interrupted `reconfigure`, a command can either repeat it or take back what it has set. */

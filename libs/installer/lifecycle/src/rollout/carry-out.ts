@@ -4,12 +4,12 @@ import { AppError, messageOf, must } from "@keelson/base";
 import { runLocked } from "../commands.ts";
 import type { MachineFacts } from "../facts.ts";
 import { jobLockWaitMs } from "../limits.ts";
-import type { Step } from "../plan.ts";
-import { planReconfigure, planCandidate } from "../plans/restart.ts";
+import type { Plan, Rejection, Step } from "../plan.ts";
+import { planCandidate, planReboot, planReconfigure, type RestartFacts } from "../plans/restart.ts";
 import type { LifecyclePorts } from "../ports.ts";
 import type { Release } from "../release.ts";
 import { type MachineSettings, withoutOperation } from "../settings.ts";
-import { canonical, type Job, type ChangeRequest, type RollbackPoint } from "./rollout.ts";
+import { canonical, type Change, type Direction, type Job, type ChangeRequest, type RollbackPoint } from "./rollout.ts";
 
 export type ChangeFacts = {
   readonly settings: MachineSettings;
@@ -19,6 +19,8 @@ export type ChangeFacts = {
   readonly rollbackPoint: RollbackPoint | undefined;
   /** A file of the request has yet to be written or put back, or the processes have started with another copy of it. */
   readonly hasStaleFiles?: boolean;
+  /** The ID of the last rollout for which it has rebooted, or has run the command. */
+  readonly rebootedFor: string | undefined;
   /** Applies those flags of `keelson reconfigure` that concern a machine with these settings. */
   readonly withFlags: (settings: MachineSettings, flags: Readonly<Record<string, unknown>>) => MachineSettings;
 };
@@ -28,10 +30,11 @@ type Goal = { readonly release: Release } | { readonly change: (settings: Machin
 /** `running`: the release of the agent, which after an interruption may still be the candidate. */
 export function fulfils(request: ChangeRequest, facts: ChangeFacts, running: Release): boolean {
   const { change, direction } = request;
+  if (change.kind === "reboot") return direction === "back" || facts.rebootedFor === request.id;
   if (direction === "back" && facts.rollbackPoint?.id !== request.id) return true;
   if (direction === "forward" && change.kind === "upgrade" && !Object.hasOwn(change.digests, facts.architecture))
     return false;
-  const goal = goalOf(request, facts);
+  const goal = goalOf(change, direction, facts);
   if ("release" in goal) return [facts.release, running].every(({ digest }) => digest === goal.release.digest);
   const { settings, hasStaleFiles = false } = facts;
   return !hasStaleFiles && settings.operation === undefined && canonical(goal.change(settings)) === canonical(settings);
@@ -55,20 +58,12 @@ export async function carryOut(
   };
   try {
     if (request.direction === "back" && facts.rollbackPoint?.id !== request.id) return { state: "done" };
-    const { settings, release } = facts;
-    const point = { id: request.id, release, settings: settings.operation?.previous ?? withoutOperation(settings) };
-    const prepare: readonly Step[] =
-      facts.rollbackPoint?.id === request.id ? [] : [{ kind: "save-rollback-point", point }];
-    const goal = goalOf(request, facts);
+    // A request can arrive twice, and a command must not run twice.
+    if (facts.rebootedFor === request.id) return { state: "done" };
     let machine: MachineFacts | undefined;
-    await runLocked({ ...ports, perform }, { settings, waitMs: jobLockWaitMs }, async (store) => {
+    await runLocked({ ...ports, perform }, { settings: facts.settings, waitMs: jobLockWaitMs }, async (store) => {
       machine ??= await ports.machine();
-      const observed = { machine, store };
-      const plan =
-        "release" in goal
-          ? planCandidate(observed, { current: release, candidate: goal.release }, request.minReadyMs)
-          : planReconfigure(observed, goal.change, request.minReadyMs);
-      return "reason" in plan ? plan : { ...plan, prepare };
+      return planOf(request, facts, { machine, store });
     });
     return { state: "done" };
   } catch (error) {
@@ -77,7 +72,25 @@ export async function carryOut(
   }
 }
 
-function goalOf({ change, direction }: ChangeRequest, { architecture, rollbackPoint, withFlags }: ChangeFacts): Goal {
+function planOf(request: ChangeRequest, facts: ChangeFacts, observed: RestartFacts): Plan | Rejection {
+  const { id, change, direction, minReadyMs } = request;
+  if (change.kind === "reboot") return planReboot(observed, { kind: "reboot", id, command: change.command });
+  const { settings, release } = facts;
+  const point = { id, release, settings: settings.operation?.previous ?? withoutOperation(settings) };
+  const prepare: readonly Step[] = facts.rollbackPoint?.id === id ? [] : [{ kind: "save-rollback-point", point }];
+  const goal = goalOf(change, direction, facts);
+  const plan =
+    "release" in goal
+      ? planCandidate(observed, { current: release, candidate: goal.release }, minReadyMs)
+      : planReconfigure(observed, goal.change, minReadyMs);
+  return "reason" in plan ? plan : { ...plan, prepare };
+}
+
+function goalOf(
+  change: Exclude<Change, { kind: "reboot" }>,
+  direction: Direction,
+  { architecture, rollbackPoint, withFlags }: ChangeFacts,
+): Goal {
   if (direction === "back") {
     const { release, settings } = must(rollbackPoint, "only a machine that was touched goes back");
     return change.kind === "upgrade" ? { release } : { change: (now) => takenBack(now, settings) };

@@ -1,12 +1,12 @@
 // The coordinator of a rollout: takes its lock, observes, plans, runs the plan, and rolls back when the change is to blame.
 // It keeps nothing only in memory, so it can be interrupted anywhere and continued on any control plane.
-import { AppError } from "@keelson/base";
+import { AppError, must } from "@keelson/base";
 import { awaitLock } from "../commands.ts";
 import { rolloutLockWaitMs } from "../limits.ts";
 import { noQuorum } from "../plans/rejections.ts";
 import { planRollback, planRollout, type RolloutOptions, type RolloutStep } from "./plan-rollout.ts";
 import type { RolloutPorts } from "./ports.ts";
-import { type Change, commandOf, describeChange, isSameChange, type Rollout, type Target } from "./rollout.ts";
+import { type Change, describeChange, isSameChange, type Rollout, type Target, undoCommandOf } from "./rollout.ts";
 import { awaitIdle, observe, type Run, runStep } from "./run-steps.ts";
 
 export type RolloutRequest = RolloutOptions & {
@@ -35,14 +35,16 @@ export function rollOut(ports: RolloutPorts, change: Change, request: RolloutReq
       for (const step of steps) {
         // A save that fails may still have taken effect.
         if (step.kind === "save-rollout") rollout = step.rollout;
+        if (step.kind === "apply" && step.machine.name === rollout.finishedBy)
+          ports.say(`${step.machine.name} is this machine. If it reboots, it finishes by itself: see keelson status`);
         await runStep(run, step);
       }
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       if (rollout.begun.length === 0) throw extended(error, "No machine was changed");
       const failure = error.code === "rollout.failed" ? error : await findFailure(run, rollout);
-      if (failure === undefined || request.onFailure === "pause")
-        throw extended(failure ?? error, `Run the command again to go on, or ${commandOf(change)} --rollback`);
+      if (failure === undefined || request.onFailure === "pause" || change.kind === "reboot")
+        throw extended(failure ?? error, `Run the command again to go on, or ${undoCommandOf(change)}`);
       ports.say(`${failure.message}. Rolling back`);
       await goBack(ports, { ...rollout, failure: failure.message }, request);
       throw new AppError("rollout.rolled-back", `${describeChange(change)} was rolled back. ${failure.message}`);
@@ -58,8 +60,27 @@ export function rollBackRollout(ports: RolloutPorts, kind: Change["kind"], reque
     if (stored.change.kind !== kind) throw unfinished(stored);
     requireKnown(request.skip, stored.begun);
     await goBack(ports, stored, request);
-    if (!request.isDryRun) ports.say(`${describeChange(stored.change)} was rolled back`);
+    if (!request.isDryRun)
+      ports.say(`${describeChange(stored.change)} was ${kind === "reboot" ? "cancelled" : "rolled back"}`);
   });
+}
+
+type OwnReboot = Pick<RolloutRequest, "holder" | "ownName" | "timeoutMs"> & { readonly id: string };
+
+/** For the agent of a machine that has rebooted for the rollout `id`. It does nothing unless that was left to this machine. */
+export function finishReboot(ports: RolloutPorts, own: OwnReboot): Promise<void> {
+  const isLeftToIt = (stored: Rollout | undefined): stored is Rollout =>
+    stored?.id === own.id && stored.finishedBy === own.ownName;
+  const finish = async (stored: Rollout | undefined): Promise<void> => {
+    if (!isLeftToIt(stored)) return;
+    const machine = must(stored.begun.at(-1), "this machine has begun");
+    const run = runOf(ports, stored, { minReadyMs: 0, timeoutMs: own.timeoutMs });
+    await runStep(run, { kind: "await-steady", machine });
+    await runStep(run, { kind: "uncordon", machine });
+    await runStep(run, { kind: "end-rollout" });
+    ports.say(`${describeChange(stored.change)} is complete`);
+  };
+  return ports.storedRollout().then((stored) => (isLeftToIt(stored) ? whileLocked(ports, own, finish) : undefined));
 }
 
 async function planForward(run: Run, rollout: Rollout, request: RolloutRequest): Promise<readonly RolloutStep[]> {
@@ -103,18 +124,18 @@ async function goBack(ports: RolloutPorts, stored: Rollout, request: RolloutRequ
       if (!(error instanceof AppError)) throw error;
       ports.say(`going on without a record of the rollback: ${error.message}`);
     });
-    // An interrupted rollback may have left any of them busy.
-    for (const machine of machines) await awaitIdle(run, machine);
+    // An interrupted rollback may have left any of them busy. A reboot is cancelled also if a machine never came back.
+    if (rollout.change.kind !== "reboot") for (const machine of machines) await awaitIdle(run, machine);
     for (const step of planRollback(rollout, await observe(run, machines))) await runStep(run, step);
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    throw extended(error, `The rollback is unfinished: run ${commandOf(rollout.change)} --rollback`);
+    throw extended(error, `The rollback is unfinished: run ${undoCommandOf(rollout.change)}`);
   }
 }
 
 async function whileLocked(
   ports: RolloutPorts,
-  { holder }: RolloutRequest,
+  { holder }: Pick<RolloutRequest, "holder">,
   work: (stored: Rollout | undefined) => Promise<void>,
 ): Promise<void> {
   const lock = await awaitLock(ports, { holder, waitMs: rolloutLockWaitMs, activity: "changing all machines" });
@@ -129,7 +150,11 @@ async function whileLocked(
   }
 }
 
-function runOf(ports: RolloutPorts, { id, change, direction }: Rollout, request: RolloutRequest): Run {
+function runOf(
+  ports: RolloutPorts,
+  { id, change, direction }: Rollout,
+  request: Pick<RolloutRequest, "minReadyMs" | "timeoutMs">,
+): Run {
   return { ports, request: { id, change, direction, minReadyMs: request.minReadyMs }, timeoutMs: request.timeoutMs };
 }
 
@@ -144,7 +169,7 @@ function requireKnown(skip: readonly string[], machines: readonly Target[]): voi
 }
 
 function unfinished({ change, direction, failure = "on request" }: Rollout): AppError {
-  const rollback = `${commandOf(change)} --rollback`;
+  const rollback = undoCommandOf(change);
   const text =
     direction === "back"
       ? `is being rolled back (${failure}): finish that with ${rollback}`

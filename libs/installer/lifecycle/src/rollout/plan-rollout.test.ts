@@ -22,7 +22,7 @@ function machine(name: string, state: Partial<MachineState> | string = {}): Obse
 
 function plan(machines: readonly Observed<ListedMachine>[], { down = "", allowsDowngrade = false } = {}): string {
   const members = down === "" ? [] : [{ id: "1", name: down, address: down, isLearner: false, isUp: false }];
-  const planned = planRollout({ rollout, machines, members }, { drains: true, allowsDowngrade });
+  const planned = planRollout({ rollout, machines, members }, { drains: true, allowsDowngrade, ownName: "cp-1" });
   if ("reason" in planned) return planned.reason;
   return planned
     .flatMap((step) => ("machine" in step && step.kind !== "prepare" ? `${step.kind} ${step.machine.name}` : []))

@@ -3,7 +3,7 @@
 import { type Member, votersDown } from "../facts.ts";
 import { namedMachinesMax } from "../limits.ts";
 import { reject, type Rejection } from "../plan.ts";
-import { areDown } from "../plans/rejections.ts";
+import { areDown, tooFewVoters } from "../plans/rejections.ts";
 import { isEarlierVersion } from "../release.ts";
 import type { MachineState, Rollout, Target } from "./rollout.ts";
 
@@ -25,7 +25,12 @@ export type RolloutFacts = {
   readonly members: readonly Member[];
 };
 
-export type RolloutOptions = { readonly drains: boolean; readonly allowsDowngrade: boolean };
+export type RolloutOptions = {
+  readonly drains: boolean;
+  readonly allowsDowngrade: boolean;
+  /** Of the machine on which the coordinator runs. */
+  readonly ownName: string;
+};
 
 /** Steps that need no decision while they run. */
 export type ClusterStep =
@@ -43,6 +48,8 @@ export type RolloutStep =
   | ClusterStep
   /** `changed`: names of those that have the change, which is to blame if their processes fail. */
   | { readonly kind: "await-healthy"; readonly machines: readonly Target[]; readonly changed: readonly string[] }
+  /** Waits until the machine is healthy, and still is after the request's `minReadyMs`. */
+  | { readonly kind: "await-steady"; readonly machine: Target }
   /** Gives the machine its request, and waits for the result. `place` counts from 1 to `of`. */
   | { readonly kind: "apply"; readonly machine: Target; readonly place: number; readonly of: number };
 
@@ -56,9 +63,13 @@ export function planRollout(facts: RolloutFacts, options: RolloutOptions): reado
   if (silent.length > 0) return cannotTakePart(silent);
   const machines = facts.machines.filter((one): one is Answering => typeof one.state !== "string");
   const last = rollout.begun.at(-1);
+  const isReboot = rollout.change.kind === "reboot";
+  // The coordinator ends with its machine.
+  const rank = (machine: ListedMachine): number =>
+    isReboot && machine.name === options.ownName ? lastRank : rankOf(machine, last);
   const pending = machines
     .filter(({ state }) => !state.isDone)
-    .toSorted((a, b) => rankOf(a, last) - rankOf(b, last) || (a.name < b.name ? -1 : 1));
+    .toSorted((a, b) => rank(a) - rank(b) || (a.name < b.name ? -1 : 1));
   const obstacle = obstacleTo(facts, pending, options);
   if (obstacle !== undefined) return obstacle;
   if (last === undefined && pending.length === 0) return [];
@@ -69,10 +80,16 @@ export function planRollout(facts: RolloutFacts, options: RolloutOptions): reado
     { kind: "await-healthy", machines: unhealthy.map(targetOf), changed: [] },
     ...pending.map((machine) => ({ kind: "prepare", machine: targetOf(machine) }) as const),
   ];
-  if (last === undefined) steps.push({ kind: "back-up" });
-  else if (last.hasNode && last.name !== pending[0]?.name) steps.push({ kind: "uncordon", machine: last });
+  if (last === undefined && !isReboot) steps.push({ kind: "back-up" });
+  if (last !== undefined && last.name !== pending[0]?.name) {
+    if (isReboot && machines.some(({ name }) => name === last.name))
+      steps.push({ kind: "await-steady", machine: last });
+    if (last.hasNode) steps.push({ kind: "uncordon", machine: last });
+  }
   return [...steps, ...changeInTurn(rollout, { machines, pending }, options), { kind: "end-rollout" }];
 }
+
+const lastRank = 4;
 
 /** An interrupted machine first, then the store's members with its leader last, so that it changes only once. */
 function rankOf({ name, hasStoreMember, isStoreLeader }: ListedMachine, last: Target | undefined): number {
@@ -88,6 +105,8 @@ function obstacleTo(
   const down = votersDown(members).filter(({ name }) => !begun.some((one) => one.name === name));
   if (down.length > 0 && pending.some(({ hasStoreMember }) => hasStoreMember))
     return reject("machine.not-now", `${areDown(down)}, and a store member is only restarted while all others are up`);
+  const isVoter = ({ name }: Target): boolean => members.some((one) => one.name === name && !one.isLearner);
+  if (change.kind === "reboot" && pending.some(isVoter)) return tooFewVoters(members);
   if (change.kind !== "upgrade") return undefined;
   const foreign = pending.filter(({ state }) => !Object.hasOwn(change.digests, state.architecture));
   if (foreign.length > 0)
@@ -102,10 +121,11 @@ function obstacleTo(
 function changeInTurn(
   rollout: Rollout,
   { machines, pending }: { readonly machines: readonly Answering[]; readonly pending: readonly Answering[] },
-  { drains }: RolloutOptions,
+  { drains, ownName }: RolloutOptions,
 ): readonly RolloutStep[] {
   const steps: RolloutStep[] = [];
   const withMembers = machines.filter(({ hasStoreMember }) => hasStoreMember);
+  const isReboot = rollout.change.kind === "reboot";
   let { begun } = rollout;
   const awaitHealthy = (candidates: readonly Target[]): RolloutStep => ({
     kind: "await-healthy",
@@ -119,9 +139,12 @@ function changeInTurn(
     const watched = previous === undefined || previous.hasStoreMember ? withMembers : [...withMembers, previous];
     steps.push(awaitHealthy(watched.filter(({ name }) => name !== machine.name)));
     begun = [...begun.filter(({ name }) => name !== machine.name), machine];
-    steps.push({ kind: "save-rollout", rollout: { ...rollout, begun } });
+    const finishedBy = isReboot && machine.name === ownName ? ownName : undefined;
+    steps.push({ kind: "save-rollout", rollout: { ...rollout, begun, finishedBy } });
     if (machine.hasNode && drains) steps.push({ kind: "drain", machine });
     steps.push({ kind: "apply", machine, place: machines.length - pending.length + i + 1, of: machines.length });
+    // After a restart, the machine's job has watched it.
+    if (isReboot) steps.push({ kind: "await-steady", machine });
     if (machine.hasNode && (drains || isResumed)) steps.push({ kind: "uncordon", machine });
   }
   return [...steps, awaitHealthy(machines)];
@@ -129,13 +152,13 @@ function changeInTurn(
 
 /**
  * `machines`: those of `rollout.begun` that are not skipped. It waits for no health and drains nothing, since the change may
- * have broken both. Each machine still guards the store's quorum, so those that are failing go first.
+ * have broken both. Each machine still guards the store's quorum, so those that are failing go first. A reboot is only ended.
  */
 export function planRollback(rollout: Rollout, machines: readonly Observed<Target>[]): readonly RolloutStep[] {
   const rankOfState = ({ state }: Observed<Target>): number =>
     typeof state === "string" ? 2 : state.failing.length > 0 ? 0 : 1;
   const pending = machines
-    .filter(({ state }) => typeof state === "string" || !state.isDone)
+    .filter(({ state }) => rollout.change.kind !== "reboot" && (typeof state === "string" || !state.isDone))
     .toReversed()
     .toSorted((a, b) => rankOfState(a) - rankOfState(b));
   const last = rollout.begun.at(-1);

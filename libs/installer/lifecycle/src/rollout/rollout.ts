@@ -1,4 +1,4 @@
-// A rollout brings one change to all machines, one at a time: `keelson upgrade --all` and `keelson reconfigure --all`.
+// A rollout brings one change to all machines, one at a time: `keelson upgrade --all`, `reconfigure --all` and `reboot --all`.
 // The command coordinates it, and each machine changes itself on a request. Requests, states and the stored rollout pass
 // between different releases, so fields can only be added.
 import type { Release } from "../release.ts";
@@ -26,7 +26,9 @@ export type Change =
       readonly ignoredPreflightErrors: readonly string[];
       /** The files that the given flags name, as the coordinator has them. A request lists only its machine's. */
       readonly files?: readonly FileDigest[];
-    };
+    }
+  /** `command`: a shell command that runs in place of the reboot. It cannot be taken back. */
+  | { readonly kind: "reboot"; readonly command?: string };
 
 /** `back`: to what the machine had before this rollout. */
 export type Direction = "forward" | "back";
@@ -42,6 +44,8 @@ export type Rollout = {
   readonly begun: readonly Target[];
   /** Why it is being rolled back. */
   readonly failure?: string;
+  /** The coordinator's own machine, once that is the only one left to reboot. Its agent ends the rollout after the boot. */
+  readonly finishedBy?: string | undefined;
 };
 
 export type ChangeRequest = Pick<Rollout, "id" | "change" | "direction"> & {
@@ -75,7 +79,14 @@ export function commandOf({ kind }: Change): string {
   return `keelson ${kind} --all`;
 }
 
+/** The command that ends an unfinished rollout without completing it. */
+export function undoCommandOf(change: Change): string {
+  return `${commandOf(change)} ${change.kind === "reboot" ? "--cancel" : "--rollback"}`;
+}
+
 export function describeChange(change: Change): string {
+  if (change.kind === "reboot")
+    return change.command === undefined ? "the reboot of all machines" : "the run of --command on all machines";
   if (change.kind === "upgrade") return `the upgrade to ${change.version}`;
   return `the change of ${Object.keys(change.flags)
     .map((name) => `--${name}`)
@@ -96,7 +107,7 @@ export function canonical(value: unknown): string {
 export function isSameChange(one: Change, other: Change): boolean {
   // An empty list is a value of its flag, so the names are compared too.
   const essenceOf = (change: Change): string => {
-    if (change.kind === "upgrade") return canonical(change);
+    if (change.kind !== "reconfigure") return canonical(change);
     const { flags, files = [] } = change;
     const shared = files.filter(({ mayDiffer }) => !mayDiffer);
     return canonical({ flags, names: Object.keys(flags).toSorted(), shared });

@@ -22,14 +22,21 @@ export type Run = {
 
 export async function runStep(run: Run, step: RolloutStep): Promise<void> {
   if (step.kind === "await-healthy") return awaitHealthy(run, step.machines, step.changed);
+  if (step.kind === "await-steady") return awaitSteady(run, step.machine);
   if (step.kind !== "apply") return run.ports.perform(step, run.request);
   const { ports, request } = run;
-  const forward = request.change.kind === "upgrade" ? "upgrading" : "reconfiguring";
   const head = `${step.machine.name} (${step.place}/${step.of})`;
   const startedMs = ports.monotonicMs();
-  ports.say(`${head}: ${request.direction === "forward" ? forward : "rolling back"}`);
+  ports.say(`${head}: ${activityOf(request)}`);
   const { version } = await apply(run, step.machine);
-  ports.say(`${head}: ready with ${version} after ${Math.round((ports.monotonicMs() - startedMs) / 1_000)} s`);
+  const result = request.change.kind === "reboot" ? "done" : `ready with ${version}`;
+  ports.say(`${head}: ${result} after ${Math.round((ports.monotonicMs() - startedMs) / 1_000)} s`);
+}
+
+function activityOf({ change, direction }: ChangeRequest): string {
+  if (direction === "back") return "rolling back";
+  if (change.kind === "reboot") return change.command === undefined ? "rebooting" : "running the command";
+  return change.kind === "upgrade" ? "upgrading" : "reconfiguring";
 }
 
 export async function observe<Machine extends Target>(
@@ -72,12 +79,20 @@ async function apply(run: Run, machine: Target): Promise<MachineState> {
     if (job?.state === "failed") throw new AppError("rollout.failed", `${machine.name}: ${job.message}`);
     if (job?.state === "rejected") throw new AppError("machine.not-now", `${machine.name}: ${job.message}`);
     if (state.isDone) return state;
+    if (job !== undefined && request.change.kind === "reboot")
+      throw new AppError("rollout.failed", `${machine.name}: its job was killed, so the outcome is not known`);
     if (job !== undefined) interruptions++;
   }
   // The change may be what crashes the machine.
   if (interruptions === jobAttemptsMax)
     throw new AppError("rollout.failed", `${machine.name} was interrupted ${interruptions} times`);
   throw new AppError("rollout.unreachable", `${machine.name} did not carry out its order: ${problem}`);
+}
+
+async function awaitSteady(run: Run, machine: Target): Promise<void> {
+  await awaitHealthy(run, [machine], [machine.name]);
+  await run.ports.sleep(run.request.minReadyMs);
+  await awaitHealthy(run, [machine], [machine.name]);
 }
 
 /** Each must be healthy once: on a busy cluster they may never all pass their probes at the same moment. */

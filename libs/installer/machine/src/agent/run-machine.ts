@@ -223,6 +223,7 @@ class Agent {
       describe: () => this.#describe(),
       problems: () => this.#problems(),
       apiServers: () => this.#apiServers.servers.addresses,
+      say,
     };
     this.#tasks = [
       ...tasksOf(settings).map((start) => start(context)),

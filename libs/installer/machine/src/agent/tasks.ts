@@ -13,6 +13,7 @@ import { removeDisabledParts } from "../host/disabled-parts.ts";
 import { keepPodsForwarded } from "../host/pod-forwarding.ts";
 import { protectMachine } from "../host/protection.ts";
 import { publishCrossSignedCas } from "../rollout/cross-signed-cas.ts";
+import { finishOwnReboot } from "../rollout/finish-reboot-task.ts";
 import { serveRollouts } from "../rollout/serve-task.ts";
 import { keepCertificatesRenewed } from "../rotation/renewal-task.ts";
 import { deliverCertificates } from "../store-only/deliver-task.ts";
@@ -82,6 +83,7 @@ const nodeTasks: readonly AgentTask[] = [
   keepImages,
   reportKubeletConfig,
   serveRollouts,
+  finishOwnReboot,
   publishCrossSignedCas,
   keepChecking,
   compareFlagFiles,

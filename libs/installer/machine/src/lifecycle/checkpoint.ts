@@ -12,6 +12,7 @@ import type { FileContents } from "../flag-files/find-files.ts";
 import { installFiles, putBackFiles } from "../flag-files/install-files.ts";
 import { entriesOf, removeIfEmpty } from "../host/empty-folders.ts";
 import { removeDropIns } from "../host/protection.ts";
+import { bootMarker } from "../host/reboot.ts";
 import { unmountAll } from "../host/remove-containers.ts";
 import { removePodLogs, removePods } from "../host/remove-pods.ts";
 import { hasSystemd, removeService } from "../host/service.ts";
@@ -128,6 +129,7 @@ export async function wipe(files: MachineFiles, say: Say, deletesData = false): 
   const folders = [files.layout.dataDir, packagesFolder(files), files.runtime, kubernetesFolder(files)];
   for (const path of folders) removePath(path);
   for (const path of ["run/keelson-pod-network", "var/cache/keelson"]) removePath(join(files.root, path));
+  rmSync(bootMarker(files), { force: true });
   for (const path of [dirname(files.runtime), files.clusterManifests]) removeIfEmpty(path);
   removeSettings(files);
 }

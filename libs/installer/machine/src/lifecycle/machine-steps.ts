@@ -6,6 +6,7 @@ import { stopLeftovers } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
 import { holdSteady } from "../host/hold-steady.ts";
 import { isHere } from "../host/processes-here.ts";
+import { reboot } from "../host/reboot.ts";
 import { awaitProcesses, startService, stopService } from "../host/service.ts";
 import { saveRollbackPoint } from "../releases/rollback-point.ts";
 import { selectRelease } from "../releases/selection.ts";
@@ -77,6 +78,8 @@ async function perform(files: MachineFiles, inputs: MachineInputs, step: Machine
       return selectRelease(files, step.current, step.candidate);
     case "save-rollback-point":
       return saveRollbackPoint(files, step.point);
+    case "reboot":
+      return reboot(files, step.id, step.command);
     case "wipe":
       return wipe(files, inputs.say, inputs.deletesData);
   }

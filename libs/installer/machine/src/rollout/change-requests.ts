@@ -12,6 +12,7 @@ import {
 } from "@keelson/lifecycle";
 import type { MachineFiles } from "../files.ts";
 import type { FileDigest } from "../flag-files/find-files.ts";
+import { rebootedFor, requireRebootable } from "../host/reboot.ts";
 import { lifecyclePorts } from "../lifecycle/lifecycle-ports.ts";
 import { readRollbackPoint } from "../releases/rollback-point.ts";
 import { currentRelease, ownRelease, releaseFolder } from "../releases/selection.ts";
@@ -49,6 +50,10 @@ export function inspect({ files, supervisor, loadedFiles = [] }: Agent, request:
 export async function prepare(files: MachineFiles, request: ChangeRequest): Promise<Needs> {
   const { change } = request;
   const { settings, architecture } = changeFacts(files);
+  if (change.kind === "reboot") {
+    if (change.command === undefined) requireRebootable(files);
+    return {};
+  }
   if (change.kind === "reconfigure") {
     const { contents, missing } = receivedFiles(files, request);
     if (missing.length > 0) return { needsFiles: missing };
@@ -83,6 +88,7 @@ function changeFacts(files: MachineFiles): ChangeFacts {
     release: currentRelease(files),
     architecture: architectureHere(),
     rollbackPoint: readRollbackPoint(files),
+    rebootedFor: rebootedFor(files),
     withFlags,
   };
 }

@@ -43,7 +43,8 @@ export type RolloutInputs = {
   readonly packages: readonly VerifiedPackage[];
   /** The files that the change lists, with their contents. */
   readonly flagFiles?: readonly FlagFile[];
-  readonly backUp: () => Promise<void>;
+  /** A reboot takes no backup. */
+  readonly backUp?: () => Promise<void>;
   readonly drainTimeoutMs: number;
   readonly say: (text: string) => void;
 };
@@ -90,7 +91,7 @@ export function rolloutPorts(files: MachineFiles, inputs: RolloutInputs): Rollou
       case "prepare":
         return prepare(call, step.machine, { ...inputs, request: await requestFor(step.machine, request) });
       case "back-up":
-        return inputs.backUp();
+        return must(inputs.backUp, "a rollout that takes a backup says how")();
       case "save-rollout":
         return writeRollout(store, lock(), step.rollout);
       case "end-rollout":

@@ -2,7 +2,7 @@
 // that is behind, and a rollout that was interrupted.
 import { setTimeout as sleep } from "node:timers/promises";
 import { text, utf8 } from "@keelson/base";
-import { commandOf, describeChange, type Rollout } from "@keelson/lifecycle";
+import { commandOf, describeChange, type Rollout, undoCommandOf } from "@keelson/lifecycle";
 import type { RpcChannel } from "@keelson/ports";
 import { accepts } from "@keelson/supervisor";
 import { etcdserverpb, storepb } from "@keelson/wire";
@@ -98,17 +98,20 @@ function quorumProblem({ role, isStandby = false }: MachineSettings, silent: rea
   };
 }
 
-function rolloutProblem({ change, direction, begun }: Rollout, holder: string | undefined): Problem {
+function rolloutProblem({ change, direction, begun, finishedBy }: Rollout, holder: string | undefined): Problem {
   const command = commandOf(change);
   const what = direction === "back" ? `the rollback of ${describeChange(change)}` : describeChange(change);
   const state =
     holder === undefined
-      ? "is unfinished, and nothing carries it on"
+      ? `is unfinished, and ${finishedBy === undefined ? "nothing carries it on" : `ends once ${finishedBy} has rebooted`}`
       : `is under way on ${holder}, or was interrupted in the last 30 seconds`;
-  const again = direction === "back" ? "finish the rollback" : `run the same ${command} again, or take it back`;
+  const again =
+    direction === "back"
+      ? "finish the rollback"
+      : `run the same ${command} again, or ${change.kind === "reboot" ? "cancel it" : "take it back"}`;
   return {
     check: "Rollout",
     message: `${what} ${state}; it has reached ${begun.length} of the machines, last ${begun.at(-1)?.name ?? "none"}`,
-    remedy: `${holder === undefined ? "On" : "If it was interrupted, then on"} any control plane, ${again}:\n    ${command} --rollback`,
+    remedy: `${holder === undefined ? "On" : "If it was interrupted, then on"} any control plane, ${again}:\n    ${undoCommandOf(change)}`,
   };
 }

@@ -7,8 +7,8 @@ import { readWords } from "./machine.ts";
 export const machineApplyCommand: Command = {
   name: "machine apply",
   summary: "carry out an order of keelson upgrade --all (started by the agent)",
-  help: `keelson machine apply: restart this machine as keelson upgrade --all or keelson reconfigure --all has ordered, and take that back
-if it does not come up. The agent runs this command.\n\n${flagsHelp(rootFlag)}`,
+  help: `keelson machine apply: restart this machine as keelson upgrade --all, reconfigure --all or reboot --all has ordered, and take that
+back if it does not come up. The agent runs this command.\n\n${flagsHelp(rootFlag)}`,
   flags: rootFlag,
   run: async (argv, context) => {
     const files = machineFiles(readWords(rootFlag, argv, 0).values.root);

@@ -1,4 +1,4 @@
-// What `keelson upgrade --all` and `keelson reconfigure --all` share: their flags, and the coordinator with its backup.
+// What `keelson upgrade --all`, `reconfigure --all` and `reboot --all` share: their flags, and the coordinator with its backup.
 import { join } from "node:path";
 import { backupSourceFlags } from "@keelson/backup";
 import { AppError } from "@keelson/base";
@@ -44,8 +44,9 @@ type Values = FlagValues<typeof rolloutFlags> & { readonly root: string; readonl
 
 export type RolloutCommand = {
   readonly kind: Change["kind"];
-  readonly values: Values;
-  /** Undefined with `--rollback`. */
+  /** A reboot takes no backup and is not rolled back, so it has fewer flags. */
+  readonly values: Pick<Values, "root" | "dry-run" | "skip" | "drain" | "min-ready" | "timeout"> & Partial<Values>;
+  /** Undefined with `--rollback` or `--cancel`. */
   readonly change: Change | undefined;
   readonly packages?: readonly VerifiedPackage[];
   readonly flagFiles?: readonly FlagFile[];
@@ -59,7 +60,12 @@ export function checkRolloutFlags(values: Values, given: ReadonlySet<string>, of
   const ofRollback = ["all", "rollback", "root", "skip", "min-ready", "dry-run"];
   const other = [...given].find((name) => !ofRollback.includes(name));
   if (values.rollback && other !== undefined) throw new AppError("cli.usage", `--rollback takes no --${other}`);
-  if (values["min-ready"] > minReadyMsMax) throw new AppError("cli.usage", "--min-ready can be 10m at most");
+  checkMinReady(values["min-ready"]);
+}
+
+/** Throws AppError `cli.usage`. */
+export function checkMinReady(ms: number): void {
+  if (ms > minReadyMsMax) throw new AppError("cli.usage", "--min-ready can be 10m at most");
 }
 
 export async function runRollout(command: RolloutCommand, context: CommandContext): Promise<number> {
@@ -75,8 +81,10 @@ export async function runRollout(command: RolloutCommand, context: CommandContex
     await backupCommand.run(words, { ...context, out: (text) => say(text.trimEnd()) });
   };
   const ports = rolloutPorts(files, { packages, flagFiles, backUp, drainTimeoutMs: values.timeout, say });
+  const ownName = loadSettings(files.settings).name;
   const request: RolloutRequest = {
-    holder: `${loadSettings(files.settings).name} (process ${process.pid})`,
+    holder: `${ownName} (process ${process.pid})`,
+    ownName,
     skip: values.skip,
     drains: values.drain,
     allowsDowngrade,
