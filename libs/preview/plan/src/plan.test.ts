@@ -34,6 +34,65 @@ const apply = (...objects: readonly Manifest[]): Change => ({ kind: "apply", nam
 const inEast = { pod: { nodeSelector: { "topology.kubernetes.io/zone": "east" } } };
 const preferringEast = { pod: { affinity: preferringZone("east") } };
 
+describe("a control plane of three", async () => {
+  const voters = ["cp-1", "cp-2", "cp-3"];
+  const controlPlane = (name: string, storeRole: string, storeMachines: readonly object[] = []): Manifest => {
+    const store = { role: storeRole, voters };
+    const report = { format: 1, role: "control-plane", address: "", version: "", store, storeMachines };
+    const annotations = { "keelson.dev/machine-report": JSON.stringify(report) };
+    return patched(node(name, name), {
+      metadata: { annotations, labels: { "node-role.kubernetes.io/control-plane": "" } },
+    });
+  };
+  const member = manifest("v1 Pod", "etcd-cp-1", {
+    metadata: {
+      namespace: "kube-system",
+      labels: { component: "etcd", tier: "control-plane" },
+      annotations: { "kubernetes.io/config.mirror": "1" },
+    },
+    spec: { nodeName: "cp-1", containers: [{ name: "etcd", image: "etcd" }] },
+  });
+  const web = deployment("web", 1, { pod: { affinity: preferringZone("cp-1") } });
+  const clusterOf = (...machines: readonly Manifest[]): Promise<MemoryCluster> =>
+    startMemoryCluster([...machines, manifest("v1 Namespace", "kube-system"), member, web, service("web")]);
+  const first = controlPlane("cp-1", "follower");
+  const whole = await clusterOf(first, controlPlane("cp-2", "leader"), controlPlane("cp-3", "follower"));
+  const weakened = await clusterOf(first, controlPlane("cp-2", "leader"), controlPlane("cp-3", "down"));
+  const lose: Change = { kind: "lose", selector: "cp-1" };
+  const drain: Change = { kind: "drain", node: "cp-1" };
+
+  test("replaces the pods of one lost machine, whose own processes are no finding", async () => {
+    const report = await plan(whole, lose);
+    expect(report.pods).toMatchObject([{ object: { name: "web" }, restarted: 1, readyAfter: 1 }]);
+    expect(JSON.stringify(report)).not.toContain("etcd-cp-1");
+  });
+
+  test("replaces none after the loss of a second member, and says that first", async () => {
+    const report = await plan(weakened, lose);
+    expect(report.consequences[0]).toMatchObject({
+      reason: "control-plane-lost",
+      message: expect.stringContaining("no quorum: 1 of 3 members is left (cp-3 is down already)"),
+    });
+    expect(report.pods).toMatchObject([{ object: { name: "web" }, restarted: 0, created: 0, readyAfter: 0 }]);
+    expect(report.outages).toMatchObject([{ object: { name: "web" }, isPermanent: true }]);
+  });
+
+  test("warns of a drain only if the quorum needs the node", async () => {
+    const reasonsOf = async (cluster: MemoryCluster): Promise<readonly string[]> =>
+      (await plan(cluster, drain)).consequences.map(({ reason }) => reason);
+    expect(await reasonsOf(whole)).not.toContain("control-plane-needs-node");
+    expect(await reasonsOf(weakened)).toContain("control-plane-needs-node");
+  });
+
+  test.for([
+    ["follower", false],
+    ["down", true],
+  ] as const)("counts a store-only machine whose member is %s", async ([storeRole, isLost]) => {
+    const cluster = await clusterOf(first, controlPlane("cp-2", "leader", [{ name: "cp-3", address: "", storeRole }]));
+    expect((await plan(cluster, lose)).consequences.some(({ reason }) => reason === "control-plane-lost")).toBe(isLost);
+  });
+});
+
 async function plan(cluster: MemoryCluster, change: Change, { send = cluster.send, runs = 1 } = {}): Promise<Report> {
   const { revision } = cluster.log;
   const report = await planChange(change, { send, clock: cluster.clock, runs });

@@ -427,6 +427,7 @@ export const ruleCases: readonly RuleCase[] = [
   ],
   ["the loss of a zone with a volume", "outage", "volume-unreachable", { lose: "west" }],
   ["the loss of the control plane", "outage", "control-plane-lost", { lose: "c" }],
+  ["a drain of the only control plane", "unknown", "control-plane-needs-node", { drain: "c" }],
   [
     "what destroys data",
     "data-lost",

@@ -3,6 +3,7 @@
 import {
   fieldAt,
   isDrainable,
+  isMirrorPod,
   jsonEqual,
   keyOf,
   type KubeObject,
@@ -27,6 +28,7 @@ import { reduced } from "./reduce.ts";
 import { clientOver, evictionRequest, type Send, write } from "./requests.ts";
 import { answered, readPath } from "./retries.ts";
 import { type Snapshot, takeSnapshot } from "./snapshot.ts";
+import { type QuorumLoss, quorumLossOf } from "./store-quorum.ts";
 import { syncWrites, withCascades } from "./tools/gitops.ts";
 import { helmWrites } from "./tools/helm.ts";
 import { applyWrites, deleteWrites } from "./tools/kubectl.ts";
@@ -48,6 +50,8 @@ export type Scenario = {
   readonly writes: readonly Write[];
   readonly drain: Drain | undefined;
   readonly lostNodes: ReadonlySet<string>;
+  /** Set if the control plane cannot do without the nodes that are lost or drained. */
+  readonly quorumLoss: QuorumLoss | undefined;
   /** True if all that the user changes is the version of a chart, so that every difference is its author's. */
   readonly isChartVersionOnly: boolean;
   /** What reading the change has left open. */
@@ -92,17 +96,31 @@ export async function readScenario(access: ClusterAccess, change: Change): Promi
       collection.objects.set(keyOf(live), reduced(type, live, collection));
   }
   const drained = drainedNodes(snapshot, change);
+  const lostNodes = new Set(change.kind === "lose" ? selectNodes(snapshot, change.selector) : []);
+  const gone = new Set([...lostNodes, ...drained]);
+  dropComponentPods(snapshot, lostNodes);
   return {
     snapshot,
     writes,
     drain: drained.length > 0 ? await tryDrain(send, snapshot, drained) : undefined,
-    lostNodes: new Set(change.kind === "lose" ? selectNodes(snapshot, change.selector) : []),
+    lostNodes,
+    quorumLoss: gone.size > 0 ? quorumLossOf(nodesOf(snapshot), gone) : undefined,
     isChartVersionOnly: change.kind === "helm" && change.isVersionOnly === true,
     caveats: [...caveats, ...(change.kind === "apply" ? unseenRemovals(change, own.writes, snapshot) : [])],
     rendered,
     substituted: own.substituted ?? [],
     blockingApis: await blockingApis(cluster, writes),
   };
+}
+
+/** The pods that show a machine's own processes are no workloads. What their loss means is judged with the node's. */
+function dropComponentPods({ collections }: Snapshot, nodes: ReadonlySet<string>): void {
+  const pods = collections.get("pods")?.objects;
+  for (const [key, pod] of (pods ?? []) as Iterable<[string, Pod]>) {
+    const { namespace, labels = {} } = pod.metadata;
+    const isComponent = namespace === "kube-system" && isMirrorPod(pod) && "component" in labels && "tier" in labels;
+    if (isComponent && nodes.has(pod.spec?.nodeName ?? "")) pods?.delete(key);
+  }
 }
 
 /** Returns whether a write deletes an object, or changes the data of a ConfigMap or Secret. */

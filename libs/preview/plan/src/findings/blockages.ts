@@ -70,7 +70,8 @@ function leftOnLostNode({ scenario }: Simulation, { object, after }: Workload): 
     (pod) => isActive(pod) && scenario.lostNodes.has(pod.spec?.nodeName ?? "") && isDrainable(pod),
   );
   if (left.length === 0) return undefined;
-  const message = `${counted(left.length, "pod")} will not be evicted from the lost nodes: either tolerations or the size of the outage prevent it`;
+  const why = scenario.quorumLoss?.text ?? "either tolerations or the size of the outage prevent it";
+  const message = `${counted(left.length, "pod")} will not be evicted from the lost nodes: ${why}`;
   return { object, by: "lost-node", message, runs: 1 };
 }
 

@@ -229,7 +229,7 @@ function secretsWithUnknownKeys({ copied, after, scenario }: Simulation, newPods
 }
 
 function nodes({ simulation: { scenario, before } }: Facts): readonly Caveat[] {
-  const { drain, lostNodes } = scenario;
+  const { drain, lostNodes, quorumLoss } = scenario;
   const isControlPlane = (name: string): boolean =>
     before.state.of(resources.nodes).get(name)?.metadata.labels?.["node-role.kubernetes.io/control-plane"] !==
     undefined;
@@ -240,9 +240,9 @@ function nodes({ simulation: { scenario, before } }: Facts): readonly Caveat[] {
     evicted.filter(test).map((pod) => nameOf(refOf(resources.pods, pod)));
   return [
     ...about(
-      [...lostNodes].filter(isControlPlane),
+      quorumLoss === undefined ? [...lostNodes].filter(isControlPlane) : [],
       "control-plane",
-      "The control plane is assumed to survive the loss of",
+      "The store keeps its quorum. Clients are assumed to reach another API server after the loss of",
     ),
     ...about(
       names((pod) => controllerOf(pod) === undefined),

@@ -24,7 +24,11 @@ export function differencesOf(
     const isGone = deleted.has(idOf(change.object)) && change.created + change.restarted === 0;
     return workload === undefined || isGone ? [] : [{ type: "pods", ref: change.object, change, workload }];
   });
+  const nodes = nodeDifferences(simulation);
+  // All else follows from the loss of the quorum.
+  const takesQuorum = simulation.scenario.quorumLoss !== undefined;
   return [
+    ...(takesQuorum ? nodes : []),
     ...findings.rejected.map((rejection): Difference => ({ type: "rejected", ref: rejection.object, rejection })),
     ...findings.volumes.map((loss): Difference => ({ type: "volume", ref: loss.object, loss })),
     ...findings.blocked.map((blockage): Difference => ({ type: "blocked", ref: blockage.object, blockage })),
@@ -33,7 +37,7 @@ export function differencesOf(
     ...findings.outages.map((outage): Difference => ({ type: "gap", ref: outage.object, outage })),
     ...simulation.generated.map(({ object, ...origin }): Difference => ({ type: "generated", ref: object, ...origin })),
     ...pods,
-    ...nodeDifferences(simulation),
+    ...(takesQuorum ? [] : nodes),
     ...objects,
   ];
 }
@@ -70,7 +74,8 @@ function nodeDifferences({ scenario, before, after, replayed }: Simulation): rea
     const ref = refOf(resources.nodes, node);
     if (scenario.lostNodes.has(name)) return [{ type: "node", ref, event: "lost" }];
     const wasCordoned = before.state.of(resources.nodes).get(name)?.spec?.unschedulable === true;
-    const isDrained = node.spec?.unschedulable === true && !wasCordoned && !written.has(name);
+    const isNeeded = scenario.quorumLoss?.nodes.includes(name) === true;
+    const isDrained = isNeeded || (node.spec?.unschedulable === true && !wasCordoned && !written.has(name));
     return isDrained ? [{ type: "node", ref, event: "drained" }] : [];
   });
 }

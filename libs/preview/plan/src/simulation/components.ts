@@ -1,6 +1,7 @@
 // Starts everything that acts on a copy: the control plane, and what stands in for kubelets and provisioners.
 import { createDecisionLog, declareInformers, runController } from "@keelson/control";
 import { disruptionController, endpointSliceController } from "@keelson/controllers";
+import type { OwnedScope } from "@keelson/ports";
 import { silentTelemetry } from "@keelson/sim";
 import type { Snapshot } from "../cluster/snapshot.ts";
 import { quietMs } from "../limits.ts";
@@ -16,6 +17,8 @@ export type Components = {
   readonly kubelets: Kubelets;
   readonly creates: RefusedCreates;
   readonly order: SchedulingOrder;
+  /** The controllers and the scheduler. EndpointSlices are kept without them, since nodes avoid a lost one by themselves. */
+  readonly controlPlane: OwnedScope;
 };
 
 export async function startComponents(
@@ -33,12 +36,13 @@ export async function startComponents(
   informers.start(scope);
   await clock.until(() => informers.unsynced().length === 0, quietMs);
   kubelets.start();
-  startControlPlane();
+  const controlPlane = scope.child("control plane");
+  startControlPlane(controlPlane);
   const unrecorded = {
     telemetry: silentTelemetry,
     recorder: { record: () => undefined },
     decisions: createDecisionLog(),
   };
   for (const spec of specs) runController({ ...unrecorded, clock, client, informers, prng }, scope, spec);
-  return { kubelets, creates, order };
+  return { kubelets, creates, order, controlPlane };
 }

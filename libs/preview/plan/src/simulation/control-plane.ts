@@ -5,6 +5,7 @@ import { assert } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import { parseControllerManagerConfig, prepareControllers } from "@keelson/service-controller-manager";
 import { parseSchedulerConfig, prepareScheduler } from "@keelson/service-scheduler";
+import type { Scope } from "@keelson/ports";
 import { silentTelemetry } from "@keelson/sim";
 import type { Snapshot } from "../cluster/snapshot.ts";
 import { horizonMs } from "../limits.ts";
@@ -58,8 +59,8 @@ export type ControlPlaneOptions = {
   readonly order: SchedulingOrder;
 };
 
-/** Declares the informers, and returns the function that starts the work once they are in sync. */
-export function prepareControlPlane(copy: Copy, options: ControlPlaneOptions): () => void {
+/** Declares the informers, and returns the function that starts the work in a scope once they are in sync. */
+export function prepareControlPlane(copy: Copy, options: ControlPlaneOptions): (own: Scope) => void {
   const { snapshot, client, schedulerNames, order } = options;
   const { clock, informers, prng, scope } = copy;
   const missing = missingControllers(snapshot);
@@ -90,10 +91,10 @@ export function prepareControlPlane(copy: Copy, options: ControlPlaneOptions): (
   const schedule = canSchedule(snapshot)
     ? prepareScheduler(world, scheduler.config, { ...tools, followPods: (handler) => order.follow(handler) })
     : undefined;
-  return () => {
-    runControllers(scope);
+  return (own) => {
+    runControllers(own);
     if (schedule === undefined) bindAnywhere(copy);
-    else scope.run("scheduler", schedule);
+    else own.run("scheduler", schedule);
   };
 }
 

@@ -58,6 +58,15 @@ export class Kubelets {
       await client.patch(nodes, name, { status: { conditions } }, { type: "strategic", subresource: "status" });
   }
 
+  /** For a copy whose controllers have stopped: the pods of lost nodes serve nothing, although nobody is left to say so. */
+  async markLostPods(): Promise<void> {
+    const { client, informers } = this.#copy;
+    const status = { conditions: [{ type: "Ready", status: "False" }] };
+    for (const pod of informers.list(pods))
+      if (this.#lost.has(pod.spec?.nodeName ?? "") && isReady(pod))
+        await client.patch(pods, keyOf(pod), { status }, { type: "strategic", subresource: "status" });
+  }
+
   #hasKubelet({ spec }: Pod): boolean {
     const name = spec?.nodeName ?? "";
     if (name === "" || this.#lost.has(name)) return false;

@@ -54,7 +54,7 @@ export async function simulate(scenario: Scenario, seed: string, { shufflesPods 
 }
 
 async function run(copy: Copy, scenario: Scenario, shufflesPods: boolean): Promise<Simulation> {
-  const { snapshot, writes, drain, lostNodes } = scenario;
+  const { snapshot, writes, drain, lostNodes, quorumLoss } = scenario;
   const { clock, log } = copy;
   const copied = log.state();
   const objects = [
@@ -62,7 +62,7 @@ async function run(copy: Copy, scenario: Scenario, shufflesPods: boolean): Promi
     ...writes.flatMap(({ wanted }) => wanted ?? []),
   ];
   const schedulerNames = new Set(objects.flatMap((one) => stringAt(podSpecOf(one), "schedulerName") || []));
-  const { kubelets, creates, order } = await startComponents(copy, snapshot, schedulerNames);
+  const { kubelets, creates, order, controlPlane } = await startComponents(copy, snapshot, schedulerNames);
   const waitMs = Math.min(quietMsMax, quietMs + objects.reduce((longest, one) => Math.max(longest, delayMsIn(one)), 0));
   const comeToRest = async (writesMax: number): Promise<Rest> => ({
     isAtRest: await copy.comeToRest(waitMs, writesMax),
@@ -78,7 +78,10 @@ async function run(copy: Copy, scenario: Scenario, shufflesPods: boolean): Promi
   const replayed = await replayWrites(copy, snapshot, writes);
   const generated = await assumeGenerated(copy, scenario);
   const evictions = drain && (await startDrain(copy, drain));
+  const stopsControlPlane = lostNodes.size > 0 && quorumLoss !== undefined;
+  if (stopsControlPlane) await controlPlane.stop();
   if (lostNodes.size > 0) await kubelets.lose(lostNodes);
+  if (stopsControlPlane) await kubelets.markLostPods();
   // What never came to rest will use up any limit.
   const after = await comeToRest(before.isAtRest ? writesAfterMax : writesBeforeMax);
   const { assumedFailing } = kubelets;

@@ -1,13 +1,11 @@
 // Grades what the simulation saw happen: to pods, to the endpoints of Services, to nodes, and to the change's own writes.
-import { type Node, objectsAt, type Pod, stringAt } from "@keelson/api";
+import { objectsAt, type Pod, stringAt } from "@keelson/api";
 import { counted } from "@keelson/base";
 import { isActive, isReady } from "@keelson/controllers";
 import { containersOf } from "@keelson/findings";
 import { idOf, refOf } from "../../names.ts";
 import { outageText, podText } from "../../wording.ts";
 import type { Context, Difference, Rule } from "../rule.ts";
-
-const controlPlaneLabel = "node-role.kubernetes.io/control-plane";
 
 /** Returns the number of ready pods that are gone for good. A DaemonSet needs none on a node that is gone. */
 function readyLoss({ ref, change, workload }: Difference<"pods">, { simulation, after }: Context): number {
@@ -58,17 +56,10 @@ function discardedData({ ref, workload }: Difference<"pods">): string | undefine
     .find((path) => /(?:^|\/)(?:data|db|storage|uploads)(?:\/|$)|^\/var\/lib\//.test(path));
 }
 
-/** Returns how many nodes of the control plane there are, and how many of them are lost. */
-function controlPlaneOf({ before, simulation }: Context): { readonly all: number; readonly lost: readonly string[] } {
-  const names = before
-    .list<Node>("nodes")
-    .flatMap(({ metadata }) => (metadata.labels?.[controlPlaneLabel] === undefined ? [] : (metadata.name ?? "")));
-  return { all: names.length, lost: names.filter((name) => simulation.scenario.lostNodes.has(name)) };
-}
-
-function losesQuorum({ ref, event }: Difference<"node">, context: Context): boolean {
-  const { all, lost } = controlPlaneOf(context);
-  return event === "lost" && lost.includes(ref.name) && lost.length * 2 >= all;
+/** Returns what the control plane would be without the node, if it needs that. */
+function quorumLossWithout({ ref }: Difference<"node">, { simulation }: Context): string | undefined {
+  const { quorumLoss } = simulation.scenario;
+  return quorumLoss?.nodes.includes(ref.name) === true ? quorumLoss.text : undefined;
 }
 
 /** The rules about what happened in the simulation. */
@@ -143,14 +134,25 @@ export const podRules: readonly Rule[] = [
     name: "control-plane-lost",
     grade: "outage",
     type: "node",
-    claim: (one, context) =>
-      losesQuorum(one, context) && "is lost, and no majority of the control plane's nodes is left",
+    claim: (one, context) => {
+      const loss = quorumLossWithout(one, context);
+      return one.event === "lost" && loss !== undefined && `is lost, and ${loss}. No pod is replaced`;
+    },
+  },
+  {
+    name: "control-plane-needs-node",
+    grade: "unknown",
+    type: "node",
+    claim: (one, context) => {
+      const loss = quorumLossWithout(one, context);
+      return one.event === "drained" && loss !== undefined && `is drained, but must keep running. If it stops, ${loss}`;
+    },
   },
   {
     name: "node-out-of-use",
     grade: "harmless",
     isProof: true,
     type: "node",
-    claim: (one, context) => !losesQuorum(one, context) && `is ${one.event}`,
+    claim: (one, context) => quorumLossWithout(one, context) === undefined && `is ${one.event}`,
   },
 ];
