@@ -95,6 +95,7 @@ function ensureNightlyPrograms() {
   if (ensureTools({ pg_lsclusters: "postgresql" }).length > 0)
     say("PostgreSQL is missing; the power cut test will be skipped");
   ensureTools({ patroni: "patroni", tcpdump: "tcpdump", wg: "wireguard-tools", "wireguard-go": "wireguard-go" });
+  ensureTools({ nbdkit: "nbdkit", nbdfuse: "libnbd-bin" });
   ensureTools({ haproxy: "haproxy", nginx: "nginx" });
   ensureCrictl();
   ensureFromCondaForge("helm");

@@ -16,7 +16,14 @@ function settingsOf(role: MachineRole): MachineSettings {
 function isDone(settings: MachineSettings, flags: Record<string, unknown>): boolean {
   const change = { kind: "reconfigure", flags, ignoredPreflightErrors: [] } as const;
   const release = { version: "1.0.0" };
-  const facts = { settings, release, architecture: "amd64", rollbackPoint: undefined, withFlags };
+  const facts = {
+    settings,
+    release,
+    architecture: "amd64",
+    rollbackPoint: undefined,
+    rebootedFor: undefined,
+    withFlags,
+  };
   return fulfils({ id: "1", change, direction: "forward", minReadyMs: 0 }, facts, release);
 }
 
