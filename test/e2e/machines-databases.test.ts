@@ -4,6 +4,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { tryReadText } from "@keelson/adapters/node";
 import { afterAll, beforeAll, describe, expect, onTestFailed, onTestFinished, test } from "vitest";
 import { Lab, outputOf } from "../fixtures/machines/lab.ts";
 import { NetworkDisks, whyNoNetworkDisks } from "../fixtures/machines/network-disk.ts";
@@ -145,8 +146,9 @@ async function lateCommitsOfHungPrimary(annotations: object): Promise<readonly C
   const [atOld, atNew] = [await writerAt("old", primary), await writerAt("new", replica)];
   await awaitCommits(atOld, () => true);
 
-  const runtime = ["ctr", "-a", "/run/keelson/containerd/containerd.sock", "-n", "k8s.io"];
-  outputOf(await lab.run(primary.node, [...runtime, "task", "kill", "-s", "SIGSTOP", primary.container]), runtime);
+  const task = ["ctr", "-a", "/run/keelson/containerd/containerd.sock", "-n", "k8s.io", "task"];
+  const pids = outputOf(await lab.run(primary.node, [...task, "ps", primary.container]), task).match(/^\d+/gm) ?? [];
+  for (const pid of pids) if (tryReadText(`/proc/${pid}/comm`) === "patroni\n") process.kill(Number(pid), "SIGSTOP");
   const startedMs = performance.now();
   await partition.inject(primary.node);
   const first = await awaitCommits(atNew, () => true);
@@ -154,7 +156,7 @@ async function lateCommitsOfHungPrimary(annotations: object): Promise<readonly C
   await partition.heal(primary.node);
   await awaitReturn(primary.node);
   await sleep(3_000);
-  await lab.run(primary.node, [...runtime, "task", "kill", "-s", "SIGKILL", primary.container]);
+  await lab.run(primary.node, [...task, "kill", "-s", "SIGKILL", primary.container]);
   const after = ({ atMs }: Commit): string => `${((atMs - startedMs) / 1_000).toFixed(1)} s`;
   say(
     `the old primary's last commit was after ${after(atOld.commits.at(-1) ?? first)}, the new one's first after ${after(first)}`,

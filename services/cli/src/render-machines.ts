@@ -9,7 +9,7 @@ const missingReports: Readonly<Record<Exclude<MachineStatus["report"], "current"
   unreadable: "no report: this release cannot read it",
 };
 
-export function machinesTable({ machines, store }: ClusterStatus): string {
+export function machinesTable({ machines, store, floatingIp }: ClusterStatus): string {
   const rows = machines.map((machine) =>
     [
       machine.name,
@@ -26,7 +26,10 @@ export function machinesTable({ machines, store }: ClusterStatus): string {
   const problems = machines.flatMap(({ name, report, problems: own = [] }) =>
     problemLines(own, `${name}${report === "silent" ? " (last report)" : ""}: `),
   );
-  return [table([head, ...rows]), "", ...[quorumLine(store), ...warnings].map(printable), ...problems].join("\n");
+  const holder = floatingIp ? [`floating IP ${floatingIp.address}: held by ${floatingIp.holder ?? "no machine"}`] : [];
+  return [table([head, ...rows]), "", ...[quorumLine(store), ...holder, ...warnings].map(printable), ...problems].join(
+    "\n",
+  );
 }
 
 /** A remedy is indented, so that none of its lines can pass for a row or another problem. */

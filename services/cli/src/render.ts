@@ -77,9 +77,11 @@ export function statusTable(report: ClusterReport): string {
   ]);
   const warnings = report.warnings.map((warning) => `\nwarning: ${warning}`).join("");
   const backup = report.backup === undefined ? "" : `\ncontinuous backup to ${report.backup}`;
+  const holder = report.floatingIp?.isHeld === true ? "held by this machine" : "not here; see keelson status --all";
+  const floatingIp = report.floatingIp === undefined ? "" : `\nfloating IP ${report.floatingIp.address}: ${holder}`;
   const replica = report.processes.find(({ role }) => role === "replica");
   const lag = replica === undefined ? "" : `\nlag of this standby: ${lagText(replica.lagMs)}`;
-  return `${table([["NAME", "STATE", "ROLE", "PID", "RESTARTS", "REVISION", "ADDRESS"], ...rows])}${lag}${backup}${warnings}`;
+  return `${table([["NAME", "STATE", "ROLE", "PID", "RESTARTS", "REVISION", "ADDRESS"], ...rows])}${lag}${floatingIp}${backup}${warnings}`;
 }
 
 /** A replica's lag, rounded up because it is an upper bound. */

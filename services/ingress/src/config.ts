@@ -30,6 +30,11 @@ const spec = {
     default: [],
     help: "node IP addresses whose ports 80 and 443 are forwarded here; written to the status of each Ingress",
   },
+  "floating-ip": {
+    kind: "string",
+    default: undefined,
+    help: "IP address that one node holds at a time; like --external-ips, and its ports 80 and 443 also serve the Gateways that have it",
+  },
   "ingress-class": { kind: "string", default: "keelson", help: "name of the IngressClass to create if it is missing" },
   "gateway-class": {
     kind: "string",
@@ -66,6 +71,7 @@ export type IngressConfig = {
   readonly secondaryAddress?: string | undefined;
   readonly nodeName?: string | undefined;
   readonly externalIps: readonly string[];
+  readonly floatingIp?: string | undefined;
   readonly ingressClass: string;
   readonly gatewayClass?: string;
   readonly gatewayPorts?: PortRange | undefined;
@@ -94,6 +100,7 @@ export function parseIngressConfig(
     ["listen-address", listenAddress],
     ["advertise-address", advertiseAddress],
     ["secondary-address", values["secondary-address"]],
+    ["floating-ip", values["floating-ip"]],
     ...values["external-ips"].map((address) => ["external-ips", address] as const),
   ] as const;
   for (const [flag, address] of addresses)
@@ -120,7 +127,8 @@ export function parseIngressConfig(
       advertiseAddress,
       secondaryAddress: values["secondary-address"],
       nodeName: values["node-name"]?.toLowerCase(),
-      externalIps: values["external-ips"],
+      externalIps: [values["floating-ip"] ?? [], values["external-ips"]].flat(),
+      floatingIp: values["floating-ip"],
       ingressClass: values["ingress-class"],
       gatewayClass: values["gateway-class"],
       gatewayPorts,

@@ -8,7 +8,10 @@ import type { GatewayController, GatewayOptions, GatewayWorld } from "./gateway/
 /** The other kinds are optional, and are found by their own informers. */
 const required = ["gateways", "httproutes", "referencegrants"].map((name) => `${name}.gateway.networking.k8s.io`);
 
-export type GatewayLoader = Pick<GatewayController, "withdraw" | "close">;
+export type GatewayLoader = Pick<GatewayController, "withdraw" | "close"> & {
+  /** Undefined while no Gateways are served. */
+  readonly sharedPorts: () => GatewayController["sharedPorts"] | undefined;
+};
 
 export function loadGatewaysWhenInstalled(world: GatewayWorld, options: GatewayOptions, scope: Scope): GatewayLoader {
   const { client, clock, prng, logger } = world;
@@ -46,6 +49,7 @@ export function loadGatewaysWhenInstalled(world: GatewayWorld, options: GatewayO
       await own.stop();
       await controller?.withdraw();
     },
+    sharedPorts: () => controller?.sharedPorts,
     close: async () => controller?.close(),
   };
 }

@@ -24,6 +24,8 @@ export type RequestProxyWorld = {
   readonly metrics: Metrics;
   readonly endpoints: Pick<Endpoints, "inTurn" | "avoid">;
   readonly find: (host: string, path: string) => Route | undefined;
+  /** Routes what no Ingress matches. Without it, that is not found. */
+  readonly fallback?: Router;
   /** True for a node that forwards ports 80 and 443 here, and may replace the client's address with its own. */
   readonly isForwardingNode: (address: string) => boolean;
   readonly newRequestId: () => string;
@@ -118,9 +120,10 @@ export class RequestProxy {
     return this.#forward(request, forward).finally(leave);
   }
 
-  #routeByIngress({ exchange, scheme, host, path, query }: CheckedRequest): Forward | Answer {
+  #routeByIngress(request: CheckedRequest): Forward | Answer {
+    const { exchange, scheme, host, path, query } = request;
     const route = this.#world.find(host, path);
-    if (route === undefined) return notFound;
+    if (route === undefined) return this.#world.fallback?.(request) ?? notFound;
     const refusal = this.#checkAccess(exchange, route);
     if (refusal !== undefined) return refusal;
     if (route.redirectsToHttps && scheme === "http") {

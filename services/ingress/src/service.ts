@@ -37,7 +37,7 @@ import type { Service } from "@keelson/process";
 import { AnnotationEvents } from "./annotation-events.ts";
 import type { IngressConfig } from "./config.ts";
 import { type GatewayLoader, loadGatewaysWhenInstalled } from "./gateway-loader.ts";
-import { RequestProxy, type Scheme } from "./request-proxy.ts";
+import { notFound, RequestProxy, type Scheme } from "./request-proxy.ts";
 import { ensureClass, isOurs } from "./ingress-class.ts";
 import { connectionsMax, drainMs, shutdownDelayMs, statusRetryMs } from "./limits.ts";
 import { Certificates, usedFieldsOfSecret } from "./routes/certificates.ts";
@@ -117,6 +117,7 @@ class IngressServer implements IngressService {
       metrics: telemetry.metrics,
       endpoints: new Endpoints({ services: this.#services, slices: this.#slices, clock, avoidance: world.avoidance }),
       find: (host, path) => (this.#routes ??= new RouteTable(this.#ours())).find(host, path),
+      fallback: (request) => this.#gateways?.sharedPorts()?.route(request) ?? notFound,
       isForwardingNode: (address) =>
         [
           config.externalIps,
@@ -191,6 +192,8 @@ class IngressServer implements IngressService {
       {
         address: joinHostPort(listenAddress, port),
         certificateFor: scheme === "http" ? undefined : (name) => this.#certificateFor(name),
+        // For the GRPCRoutes of Gateways.
+        acceptsH2c: this.#config.floatingIp !== undefined,
         connectionsMax,
       },
       (exchange) => this.#proxy.serve(exchange, scheme),
@@ -200,7 +203,11 @@ class IngressServer implements IngressService {
 
   #certificateFor(name: string): ServerCertificate | undefined {
     this.#certificates ??= new Certificates(this.#ours(), (key) => this.#secrets.get(key));
-    return this.#certificates.for(name) ?? this.#world.defaultCertificate;
+    return (
+      this.#certificates.for(name) ??
+      this.#gateways?.sharedPorts()?.certificateFor(name) ??
+      this.#world.defaultCertificate
+    );
   }
 
   #keepClassAndStatuses(): void {
@@ -239,7 +246,15 @@ class IngressServer implements IngressService {
     const prng = createPrng(toHex(entropy.bytes(8)));
     return loadGatewaysWhenInstalled(
       { ...informers, client, clock, prng, relay, recorder, logger: telemetry.logger, proxy: this.#proxy },
-      { className, address, nodeName, httpPort: this.#portOf("http"), host: this.#listenHost(), range: gatewayPorts },
+      {
+        className,
+        address,
+        nodeName,
+        httpPort: this.#portOf("http"),
+        host: this.#listenHost(),
+        range: gatewayPorts,
+        floatingIp: this.#config.floatingIp,
+      },
       scope,
     );
   }

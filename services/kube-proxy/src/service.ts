@@ -13,7 +13,7 @@ import {
   type Informers,
 } from "@keelson/control";
 import { isLoopbackClient, monitorNftables, type Service, type ZPages } from "@keelson/process";
-import { reportPath as reachabilityPath } from "@keelson/reachability";
+import { missedNodesPath, reportPath as reachabilityPath } from "@keelson/reachability";
 import { guardTable } from "./announcer/input-guard.ts";
 import { Announcer } from "./announcer/announcer.ts";
 import { reportPath } from "./announcer/peers.ts";
@@ -29,7 +29,6 @@ import { resetAfterMsDefault } from "./reachability/limits.ts";
 import { NodeMonitor, type ProbePorts } from "./reachability/monitor.ts";
 import { ReportFeed } from "./reachability/report-feed.ts";
 import { Verdicts } from "./reachability/verdicts.ts";
-import { missedNodesPath } from "./reachability/witnesses.ts";
 import { RuleLoop } from "./rule-loop.ts";
 import { ServiceView } from "./service-view.ts";
 

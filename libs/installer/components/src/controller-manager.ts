@@ -9,7 +9,11 @@ export type ControllerManagerOptions = {
   /** For a cluster that nodes join: they get a pod CIDR and a serving certificate. */
   readonly joiningNodes?: { readonly podCidr: string; readonly serviceCidr: string };
   /** `addresses`: `nodes`, or the ranges of a pool; none turns the built-in load balancer off. */
-  readonly loadBalancer?: { readonly addresses: readonly string[]; readonly reservedPorts?: readonly number[] };
+  readonly loadBalancer?: {
+    readonly addresses: readonly string[];
+    readonly reservedPorts?: readonly number[];
+    readonly floatingIp?: string | undefined;
+  };
   /** As `--disable` names them. */
   readonly disabled?: readonly string[] | undefined;
   readonly hasCloudProvider?: boolean;
@@ -33,6 +37,7 @@ export function controllerManagerSpec(instance: Instance, options: ControllerMan
     "cloud-provider": options.hasCloudProvider === true ? "external" : undefined,
     "disabled-add-ons": disabled.filter((part) => part === "dns" || part === "ingress"),
     "load-balancer-addresses": disabled.includes("load-balancer") ? undefined : options.loadBalancer?.addresses,
+    "load-balancer-floating-ip": options.loadBalancer?.floatingIp,
     "load-balancer-reserved-ports": options.loadBalancer?.reservedPorts?.join(","),
     ...eventLogFlags(options.eventLog),
   };

@@ -16,6 +16,7 @@ export type IngressOptions = {
   readonly nodeName?: string;
   /** Addresses whose ports 80 and 443 lead to it. */
   readonly externalIps: readonly string[];
+  readonly floatingIp?: string | undefined;
   /** The metrics address of the proxy on the same machine, if one runs there. */
   readonly nodeProxyAddress?: string | undefined;
 };
@@ -32,6 +33,7 @@ export function ingressSpec(instance: Instance, options: IngressOptions): Proces
     "secondary-address": options.secondaryAddress,
     "node-name": options.nodeName,
     "external-ips": options.externalIps,
+    "floating-ip": options.floatingIp,
     "node-proxy-address": options.nodeProxyAddress,
   };
   const url = `http://${address}:${httpPort}`;

@@ -58,7 +58,8 @@ export type ApiStep =
   | { readonly kind: "label-control-plane"; readonly name: string }
   | { readonly kind: "await-node-ready"; readonly name: string }
   | { readonly kind: "delete-node"; readonly name: string }
-  | { readonly kind: "publish-settings"; readonly settings: MachineSettings }
+  /** `formerFloatingIp`: the ingress no longer answers there. */
+  | { readonly kind: "publish-settings"; readonly settings: MachineSettings; readonly formerFloatingIp?: string }
   /** All that joining machines need: settings, a token, its rights, the CA and the encrypted keys. */
   | { readonly kind: "publish-join-objects"; readonly settings: MachineSettings }
   /** Tells every Node where the control plane is now. */

@@ -38,6 +38,8 @@ export type ClusterReport = {
   readonly warnings: readonly string[];
   /** The location of the continuous backup, and what its last check of itself found. */
   readonly backup?: string | undefined;
+  /** Only a control plane of a cluster with a floating IP has it. */
+  readonly floatingIp?: { readonly address: string; readonly isHeld: boolean } | undefined;
 };
 
 export type NodeReport = {

@@ -7,6 +7,7 @@ export {
   AvoidedNodes,
   reachableReason,
   readReport,
+  missedNodesPath,
   reportPath,
   reportWaitMs,
   unreachableEventRepeatMs,

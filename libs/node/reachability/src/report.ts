@@ -6,6 +6,8 @@ import { canonicalAddress } from "@keelson/api";
 export const reportPath = "/reachability";
 /** The longest time that such a reply waits. */
 export const reportWaitMs = 30_000;
+/** The route on the health port that lists the nodes which the proxy misses, one on each line. */
+export const missedNodesPath = "/missed-nodes";
 
 /** The reasons of the Events that a proxy records on the Node of another. */
 export const unreachableReason = "NodeUnreachable";

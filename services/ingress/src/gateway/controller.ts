@@ -20,6 +20,7 @@ import { ClusterState, type StateWorld } from "./cluster-state.ts";
 import { type Instance, instanceId, instanceOfSlice, serviceKey } from "./exposure.ts";
 import { type GatewayPort, portsOf } from "./model.ts";
 import { plan, type Write } from "./plan.ts";
+import { SharedPorts } from "./shared-ports.ts";
 import { Sockets, type SocketsOptions, type SocketSpec } from "./sockets.ts";
 
 export type GatewayWorld = StateWorld & {
@@ -39,11 +40,13 @@ export type GatewayOptions = SocketsOptions & {
   readonly address: string;
   readonly httpPort: number;
   readonly nodeName: string | undefined;
+  readonly floatingIp: string | undefined;
 };
 
 const component = "keelson-ingress";
 
 export class GatewayController {
+  readonly sharedPorts: SharedPorts;
   readonly #world: GatewayWorld;
   readonly #className: string;
   readonly #instance: Instance;
@@ -64,6 +67,7 @@ export class GatewayController {
     const { client, clock, prng, logger } = world;
     const informers = createInformers({ client, clock, prng, logger });
     this.#state = new ClusterState(world, informers);
+    this.sharedPorts = new SharedPorts({ ...world, state: this.#state }, options.floatingIp);
     const enqueue = runReconciler(world, this.#writing, {
       name: "gateway",
       backoff: { baseMs: statusRetryMs, maxMs: statusRetryMs },

@@ -11,6 +11,7 @@ import { nameOfHost, patternsOf } from "./hostnames.ts";
 import { problemOfListener } from "./listeners.ts";
 import { byRank, type Match } from "./matches.ts";
 import type { GatewayModel, GatewayPort, ListenerModel } from "./model.ts";
+import type { NamedCertificate } from "./references.ts";
 import type { Rule, WeightedBackend } from "./rules.ts";
 
 type Entry = { readonly match: Match; readonly rule: Rule };
@@ -34,10 +35,12 @@ export class PortRouter {
   /** The first certificate of the listener that has the name, or else its first. */
   certificateFor(serverName: string): ServerCertificate | undefined {
     const certificates = this.#hostFor(serverName)?.listener.certificates ?? [];
-    const fitting = certificates.find(
-      ({ names }) => names.includes(serverName) || names.includes(wildcardOf(serverName)),
-    );
-    return (fitting ?? certificates[0])?.material;
+    return (certificates.find((one) => covers(one, serverName)) ?? certificates[0])?.material;
+  }
+
+  /** Returns whether a client that asks for the name gets a certificate that has it. */
+  hasCertificateOf(serverName: string): boolean {
+    return this.#hostFor(serverName)?.listener.certificates.some((one) => covers(one, serverName)) === true;
   }
 
   /** `random` is in [0, 1), and picks among weighted backends. */
@@ -60,6 +63,10 @@ export class PortRouter {
   #hostFor(name: string): VirtualHost | undefined {
     return this.#hosts.get(patternsOf(name).find((pattern) => this.#hosts.has(pattern)) ?? "");
   }
+}
+
+function covers({ names }: NamedCertificate, serverName: string): boolean {
+  return names.includes(serverName) || names.includes(wildcardOf(serverName));
 }
 
 function entriesOf(listener: ListenerModel): ReadonlyMap<string, readonly Entry[]> {

@@ -4,12 +4,10 @@ import type { Node } from "@keelson/api";
 import { fnv32Text } from "@keelson/base";
 import type { Informer } from "@keelson/control";
 import type { Clock, HttpClient, Scope } from "@keelson/ports";
+import { missedNodesPath } from "@keelson/reachability";
 import { addressesOf, isReady } from "../node-view.ts";
 import { fetchFromPeer } from "../peer-proxies.ts";
 import { witnessesMax, witnessPauseMs, witnessTimeoutMs } from "./limits.ts";
-
-/** The route on the health port that lists the nodes which this proxy misses, one on each line. */
-export const missedNodesPath = "/missed-nodes";
 
 export type WitnessesWorld = {
   readonly clock: Clock;

@@ -61,7 +61,10 @@ export function planReconfigure(
   const wanted = changedSettings(settings, change);
   const publishes =
     wanted.role === "control-plane" && JSON.stringify(wanted.cluster) !== JSON.stringify(previous.cluster);
-  const publish = publishes ? [{ kind: "publish-settings", settings: wanted } as const] : [];
+  const formerFloatingIp = previous.cluster.floatingIp;
+  const former = formerFloatingIp !== undefined &&
+    formerFloatingIp !== wanted.cluster.floatingIp && { formerFloatingIp };
+  const publish = publishes ? [{ kind: "publish-settings", settings: wanted, ...former } as const] : [];
   const { failing = [] } = facts.machine;
   const awaitWorking: Step = { kind: "await-processes", except: failing };
   const inProgress = { kind: "reconfigure", run: "everything", previous } as const;

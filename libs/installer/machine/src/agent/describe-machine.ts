@@ -3,6 +3,7 @@
 import { hasStoreMember } from "@keelson/lifecycle";
 import { type ProcessSpec, type ProcessState, reportOf } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
+import { floatingIpStateOf } from "../host/floating-ip-state.ts";
 import type { MachineReport } from "../host/service.ts";
 import { clientUrl, peerUrl } from "../listeners.ts";
 import { frontUrl } from "../pki/kubeconfigs.ts";
@@ -64,6 +65,7 @@ export async function describeMachine(view: MachineView): Promise<MachineReport>
       : [],
     warnings: [...warnings, ...processes.flatMap((process) => process.warnings ?? [])],
     backup: view.backup,
+    floatingIp: floatingIpStateOf(settings),
     problems,
     isHalted,
   };

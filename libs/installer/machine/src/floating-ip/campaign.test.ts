@@ -2,7 +2,7 @@
 // has two holders and that it moves in time.
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Health } from "../load-balancer/ask-api-server.ts";
-import { campaign, type CampaignWorld } from "./campaign.ts";
+import { campaign, type CampaignWorld, stoppingCause } from "./campaign.ts";
 import { leaseTtlSeconds } from "./tenure.ts";
 
 beforeEach(() => void vi.useFakeTimers());
@@ -25,6 +25,8 @@ class Machine {
   addressUntilMs = 0;
   announcements = 0;
   problem: string | undefined;
+  isolation: string | undefined;
+  readonly moves: string[] = [];
 
   constructor(store: Store) {
     void campaign(this.#world(store));
@@ -56,6 +58,9 @@ class Machine {
         announce: () => act(() => void this.announcements++),
       },
       askApiServer: () => wait(this.health === "unwell" ? 1_000 : 5).then(() => this.health),
+      isolation: () => this.isolation,
+      onAcquire: () => this.moves.push("acquired"),
+      onRelease: (cause) => this.moves.push(cause),
       monoMs: () => Date.now(),
       pause: wait,
       isStopped: () => this.isStopped,
@@ -85,6 +90,7 @@ test.each<[string, Partial<Machine>, number]>([
   ["gets its answers too late", { delayMs: 4_500 }, 10_000],
   ["loses its API server", { health: "gone" }, 1_400],
   ["has an API server that hangs", { health: "unwell" }, 4_400],
+  ["is cut off from the workers", { isolation: "it cannot reach worker-1" }, 1_400],
   ["stops", { isStopped: true }, 1_400],
   ["cannot add the address", { canAdd: false }, 1_400],
 ])("the address moves when its holder %s", async (_, fault, withinMs) => {
@@ -119,6 +125,28 @@ test.each<[string, Partial<Machine>, number]>([
     expect(store.lease).toBe(1n);
     vi.clearAllTimers();
   }
+});
+
+test("each move is reported once, with its cause", async () => {
+  const { pass } = cluster();
+  const first = (await pass(2_000)) as Machine;
+  first.isCutOff = true;
+  const second = (await pass(5_000)) as Machine;
+  second.isStopped = true;
+  const third = await pass(5_000);
+  expect([first.moves, second.moves, third?.moves]).toEqual([
+    ["acquired", expect.stringContaining("cut off from the store")],
+    ["acquired", stoppingCause],
+    ["acquired"],
+  ]);
+});
+
+test("an isolated machine takes it if no other does, and does not drop it at once", async () => {
+  const { machines, pass } = cluster();
+  for (const machine of machines) machine.isolation = "it cannot reach worker-1";
+  const holder = await pass(3_000);
+  await pass(30_000);
+  expect(holder?.moves).toEqual(["acquired"]);
 });
 
 test("nobody takes it without a ready API server", async () => {

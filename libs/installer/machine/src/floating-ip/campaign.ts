@@ -13,6 +13,12 @@ const probeEveryMs = 1_000;
 const unwellProbesMax = 2;
 /** A machine that cannot add the address leaves the lease to the others for this long. */
 const backOffMs = 5_000;
+/** An isolated machine takes the address only if no other has for this long. It then does not give it up for `isolatedTermMs`. */
+const isolatedWaitMs = 2_000;
+const isolatedTermMs = 60_000;
+
+/** The cause of a release that is no fault. */
+export const stoppingCause = "its agent is stopping";
 
 /** Every call is bounded in time, and rejects when the store does not answer. */
 export interface FloatingLease {
@@ -36,48 +42,68 @@ export type CampaignWorld = {
   readonly lease: FloatingLease;
   readonly address: FloatingAddress;
   readonly askApiServer: () => Promise<Health>;
+  /** Why another control plane would serve the applications better, if one would. */
+  readonly isolation: () => string | undefined;
   readonly monoMs: () => number;
   /** Resolves early once the campaign is to stop. */
   readonly pause: (ms: number) => Promise<void>;
   readonly isStopped: () => boolean;
   /** What an operator should know; undefined once it is over. */
   readonly onProblem: (text: string | undefined) => void;
+  /** Called when the address has been added. `onRelease` then follows, once it is given up. */
+  readonly onAcquire: () => void;
+  readonly onRelease: (cause: string) => void;
 };
 
 /** Resolves once stopped, with the address and the lease released. Never rejects. */
 export async function campaign(world: CampaignWorld): Promise<void> {
   while (!world.isStopped()) {
-    const won = await tryToWin(world);
+    const won = await standBy(world);
+    if (won === undefined) return;
+    let hasAdded = false;
+    const onAcquire = (): void => {
+      hasAdded = true;
+      world.onAcquire();
+    };
     let pauseMs = standbyPollMs;
-    if (won !== undefined) {
-      try {
-        await hold(world, won);
-      } catch (error) {
-        world.onProblem(messageOf(error));
-        pauseMs = backOffMs;
-      }
-      await release(world, won.id);
-    }
+    const cause = await hold({ ...world, onAcquire }, won).catch((error: unknown) => {
+      world.onProblem(messageOf(error));
+      pauseMs = backOffMs;
+      return messageOf(error);
+    });
+    await release(world, won.id);
+    if (hasAdded) world.onRelease(cause);
     await world.pause(pauseMs);
   }
 }
 
-type Won = { readonly id: bigint; readonly startedMs: number };
+/** `isIsolated`: it has won only because no better machine did. */
+type Won = { readonly id: bigint; readonly startedMs: number; readonly isIsolated: boolean };
 
-async function tryToWin({ lease, askApiServer, monoMs }: CampaignWorld): Promise<Won | undefined> {
-  try {
-    if (!(await lease.isVacant()) || (await askApiServer()) !== "ready") return undefined;
-    const startedMs = monoMs();
-    const id = await lease.acquire();
-    return id === undefined ? undefined : { id, startedMs };
-  } catch {
-    return undefined; // the store has no quorum or is starting; a key that was written after all expires with its lease
+/** Resolves with undefined once stopped. */
+async function standBy(world: CampaignWorld): Promise<Won | undefined> {
+  const { lease, askApiServer, monoMs } = world;
+  for (let takenAtMs = monoMs(); !world.isStopped(); await world.pause(standbyPollMs)) {
+    try {
+      const isVacant = await lease.isVacant();
+      if (!isVacant) takenAtMs = monoMs();
+      const isIsolated = world.isolation() !== undefined;
+      const mustWait = isIsolated && monoMs() - takenAtMs < isolatedWaitMs;
+      if (!isVacant || mustWait || (await askApiServer()) !== "ready") continue;
+      const startedMs = monoMs();
+      const id = await lease.acquire();
+      if (id !== undefined) return { id, startedMs, isIsolated };
+    } catch {
+      // The store has no quorum or is starting. A key that was written after all expires with its lease.
+    }
   }
+  return undefined;
 }
 
-/** Resolves when the address must be given up. The probes run apart, so that a slow one does not delay a renewal. */
-async function hold(world: CampaignWorld, won: Won): Promise<void> {
+/** Resolves with the cause when the address must be given up. The probes run apart, so that a slow one does not delay a renewal. */
+async function hold(world: CampaignWorld, won: Won): Promise<string> {
   let isOver = false;
+  let unfit: string | undefined;
   let wake: () => void = () => undefined;
   const whileHolding: CampaignWorld = {
     ...world,
@@ -90,30 +116,37 @@ async function hold(world: CampaignWorld, won: Won): Promise<void> {
       }),
   };
   // Not awaited: its last probe must not delay the release.
-  void untilApiServerFails({ ...whileHolding, pause: world.pause }).then(() => {
+  void untilUnfit({ ...whileHolding, pause: world.pause }, won).then((cause) => {
+    unfit = cause;
     isOver = true;
     wake();
   });
   try {
-    await keepRenewing(whileHolding, won);
+    return (await keepRenewing(whileHolding, won)) ?? unfit ?? stoppingCause;
   } finally {
     isOver = true;
   }
 }
 
-/** Resolves also once stopped. */
-async function untilApiServerFails({ askApiServer, monoMs, pause, isStopped }: CampaignWorld): Promise<void> {
+/** Resolves with the cause, or with undefined once stopped. */
+async function untilUnfit(world: CampaignWorld, won: Won): Promise<string | undefined> {
+  const { askApiServer, monoMs, pause, isStopped } = world;
   let unwellProbes = 0;
   while (!isStopped()) {
     const startedMs = monoMs();
     const health = await askApiServer().catch((): Health => "gone");
     unwellProbes = health === "ready" ? 0 : unwellProbes + 1;
-    if (health === "gone" || unwellProbes > unwellProbesMax) return;
+    if (health === "gone") return "its API server does not answer";
+    if (unwellProbes > unwellProbesMax) return "its API server is not ready, or too slow";
+    const isolation = won.isIsolated && monoMs() - won.startedMs < isolatedTermMs ? undefined : world.isolation();
+    if (isolation !== undefined) return isolation;
     await pause(Math.max(0, startedMs + probeEveryMs - monoMs()));
   }
+  return undefined;
 }
 
-async function keepRenewing(world: CampaignWorld, won: Won): Promise<void> {
+/** Resolves with the cause, or with undefined once stopped. */
+async function keepRenewing(world: CampaignWorld, won: Won): Promise<string | undefined> {
   const { lease, address, monoMs, onProblem } = world;
   let tenure = newTenure(won.startedMs);
   while (!world.isStopped()) {
@@ -123,10 +156,12 @@ async function keepRenewing(world: CampaignWorld, won: Won): Promise<void> {
       (): Round["lease"] => "no-answer",
     );
     const verdict = review(tenure, { startedMs, nowMs: monoMs(), lease: state });
-    if (verdict.action === "release") return;
+    if (verdict.action === "release")
+      return state === "lost" ? "its lease has expired" : "it is cut off from the store's quorum, or that is too slow";
     ({ tenure } = verdict);
     if (verdict.action === "hold") {
       await address.add(verdict.lifetimeSeconds);
+      if (tenure.renewals === 1) world.onAcquire();
       // Not awaited: arping waits a second for replies after it has sent.
       if (verdict.announce)
         address.announce().then(
@@ -136,6 +171,7 @@ async function keepRenewing(world: CampaignWorld, won: Won): Promise<void> {
     }
     await world.pause(verdict.action === "hold" ? Math.max(0, startedMs + renewEveryMs - monoMs()) : retryMs);
   }
+  return undefined;
 }
 
 /** The address goes first: the lease is revoked only once it is certain to be gone. */

@@ -46,7 +46,10 @@ export async function performApiStep(files: MachineFiles, inputs: ApiInputs, ste
     case "delete-node":
       return withCluster((client) => deleteNode(client, step.name));
     case "publish-settings":
-      return withOwn((client) => publishSettings(client, step.settings.cluster));
+      return withOwn(async (client) => {
+        await publishSettings(client, step.settings.cluster);
+        if (step.formerFloatingIp !== undefined) await removeExternalIp(client, step.formerFloatingIp);
+      });
     case "publish-join-objects":
       return inputs.publishJoinObjects?.(step.settings);
     case "notify-nodes":

@@ -59,6 +59,7 @@ export function controlLoops(input: MachineInput): readonly ProcessSpec[] {
       hasCloudProvider: settings.cluster.cloudProvider !== undefined,
       loadBalancer: {
         addresses: settings.cluster.loadBalancerAddresses ?? [],
+        floatingIp: settings.cluster.floatingIp,
         reservedPorts: [...new Set([sshPort, ...Object.values(machinePorts), settings.apiPort])],
       },
       eventLog: eventLogAccess(input, "controller-manager"),
@@ -82,6 +83,7 @@ export function addOns(input: MachineInput): readonly ProcessSpec[] {
       gatewayPortRange: `${gatewayPorts.port}-${gatewayPorts.lastPort}`,
       nodeName: settings.name,
       externalIps: addresses,
+      floatingIp: settings.cluster.floatingIp,
       nodeProxyAddress: nodeProxyAddress(settings),
     }),
   ];

@@ -89,7 +89,7 @@ export const initFlags = {
   "floating-ip": {
     kind: "string",
     default: undefined,
-    help: "virtual IP for the API: an unused address in the control planes' subnet, held by one healthy control plane",
+    help: "virtual IP for the API, the ingress and Gateways: an unused address in the control planes' subnet, held by one healthy control plane",
   },
   disable: { ...disableFlag, help: `${disableFlag.help}; machines that join inherit it` },
   "cloud-provider": {

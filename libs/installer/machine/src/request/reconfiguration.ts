@@ -26,7 +26,7 @@ export const reconfigureFlags = {
   "floating-ip": {
     kind: "string",
     default: undefined,
-    help: "virtual IP for the API, held by one control plane; empty removes it",
+    help: "virtual IP for the API, the ingress and Gateways, held by one control plane; empty removes it",
   },
   "load-balancer-addresses": {
     kind: "list",

@@ -1,6 +1,6 @@
 // Proves that an agent takes requests only from the holder of the cluster CA's key, also after its ca.crt was changed, and
 // only the package that was signed for.
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
@@ -11,8 +11,9 @@ import { utf8 } from "@keelson/base";
 import { bundleOf, createCa, crossSign, issueCertificate, type KeyPair } from "@keelson/pki";
 import { createSupervisor, type ProcessSpec } from "@keelson/supervisor";
 import { expect, onTestFinished, test } from "vitest";
+import { entriesOf } from "../host/empty-folders.ts";
 import { machineFiles } from "../files.ts";
-import { releasesFolder } from "../releases/selection.ts";
+import { packagesFolder, releasesFolder } from "../releases/selection.ts";
 import { callAgent, messageOfRequest, type Signer, stateIn } from "./agent-client.ts";
 import { requestHandler } from "./request-handler.ts";
 import { pinCas } from "./pinned-cas.ts";
@@ -178,7 +179,7 @@ test("a package that differs from its signed checksum leaves nothing behind", as
   const { files, signer } = await startAgent();
   const content = { pieces: Readable.from([utf8("another")]), digest: digestOf(utf8("package")) };
   await expect(callAgent(signer(ca), machine, paths.package, content)).rejects.toThrow("does not have its checksum");
-  expect(readdirSync(releasesFolder(files))).toEqual([]);
+  expect([releasesFolder(files), packagesFolder(files)].flatMap(entriesOf)).toEqual([]);
 });
 
 test("what a machine says cannot control the terminal", () => {

@@ -47,6 +47,8 @@ export type ClusterStatus = {
   readonly server: string;
   readonly machines: readonly MachineStatus[];
   readonly store: QuorumStatus;
+  /** Absent if the cluster has none. `holder` is absent while no control plane reports that it has the address. */
+  readonly floatingIp?: { readonly address: string; readonly holder?: string };
 };
 
 export type Observed = {
@@ -72,7 +74,23 @@ export function clusterStatusOf({ server, nodes, unreachable, hasQuorum }: Obser
     members.filter((machine) => voters.includes(machine.name) && test(machine)).map(({ name }) => name);
   const up = votersThat(({ storeRole }) => storeRole === "leader" || storeRole === "follower");
   const unknown = votersThat(({ report }) => report === "none" || report === "unreadable");
-  return { server, machines, store: { hasQuorum, voters, up, unknown, leader: hasQuorum ? leader?.name : undefined } };
+  const store = { hasQuorum, voters, up, unknown, leader: hasQuorum ? leader?.name : undefined };
+  return { server, machines, store, ...floatingIpOf(controlPlanes, nodes, hasQuorum) };
+}
+
+/** Without a quorum the reports are old, and no machine has the address. */
+function floatingIpOf(
+  controlPlanes: readonly MachineStatus[],
+  nodes: readonly Node[],
+  hasQuorum: boolean,
+): Pick<ClusterStatus, "floatingIp"> {
+  const states = controlPlanes.flatMap(({ name, report }) => {
+    const state = reportOf(nodes.find(({ metadata }) => metadata.name === name))?.floatingIp;
+    return state === undefined || report !== "current" ? [] : { name, ...state };
+  });
+  const held = hasQuorum ? states.find(({ isHeld }) => isHeld) : undefined;
+  if (held !== undefined) return { floatingIp: { address: held.address, holder: held.name } };
+  return states[0] === undefined ? {} : { floatingIp: { address: states[0].address } };
 }
 
 function isLeader({ storeRole }: MachineStatus): boolean {

@@ -2,6 +2,7 @@
 // no times and no counters, so it changes only when something happens.
 // A node can write anything there: readers check the shape and treat every string as untrusted text.
 import type { ProcessState } from "@keelson/supervisor";
+import type { FloatingIpState } from "../host/floating-ip-state.ts";
 import type { Problem } from "../problem.ts";
 import type { MachineRole } from "../settings/machine-settings.ts";
 
@@ -33,6 +34,7 @@ export type MachineReport = {
   readonly warnings: readonly string[];
   readonly problems?: readonly Problem[];
   readonly store?: StoreReport;
+  readonly floatingIp?: FloatingIpState | undefined;
   /** Only release 0.8 reads it, to say why a machine does not answer `keelson upgrade --all`. */
   readonly takesOrders?: true;
   /** Its release knows the generated keys for Secrets, which a cluster uses once all its machines say so. */
@@ -75,6 +77,7 @@ export function decodeReport(text: string): MachineReport | undefined {
   const { encryptsSecrets } = fields;
   if (format !== 1 || (role !== "control-plane" && role !== "worker" && role !== "store")) return undefined;
   if (typeof address !== "string" || typeof version !== "string") return undefined;
+  const floating = fieldsOf(fields["floatingIp"]);
   const member = fieldsOf(store);
   const storeRole = storeRoles.find((known) => known === member["role"]);
   const { dataFormat } = member;
@@ -86,6 +89,9 @@ export function decodeReport(text: string): MachineReport | undefined {
     notReady: textsOf(notReady),
     warnings: textsOf(warnings),
     ...(encryptsSecrets === true && { encryptsSecrets }),
+    ...(typeof floating["address"] === "string" && {
+      floatingIp: { address: floating["address"].slice(0, 45), isHeld: floating["isHeld"] === true },
+    }),
     ...(problems !== undefined && { problems: problemsOf(problems) }),
     ...(storeRole === undefined ? {} : { store: { role: storeRole, voters: textsOf(member["voters"]), ...ofData } }),
     ...(storeMachines !== undefined && { storeMachines: relayedOf(storeMachines) }),

@@ -8,6 +8,7 @@ import { AppError, messageOf } from "@keelson/base";
 import { hasStoreMember } from "@keelson/lifecycle";
 import { textOf } from "@keelson/pki";
 import { apiOf } from "../api/api-access.ts";
+import { floatingIpStateOf } from "../host/floating-ip-state.ts";
 import { machinePki } from "../pki/shared-keys.ts";
 import { OwnMember } from "../store/own-member.ts";
 import { isCallFailure } from "../store/store-access.ts";
@@ -61,6 +62,7 @@ export function publishMachineReport(context: AgentContext): RunningTask {
       notReady: notReadyOf(supervisor.states()),
       warnings,
       problems: problems(),
+      floatingIp: floatingIpStateOf(settings),
       takesOrders: true,
       encryptsSecrets: true,
       ...store,

@@ -13,6 +13,7 @@ import { pendingEventEveryMs } from "../limits.ts";
 import { loadBalancerController, type LoadBalancerOptions } from "./controller.ts";
 
 const pool = (...items: string[]): AddressPool => parseAddressPool(items) as AddressPool;
+const floatingIp = "203.0.113.1";
 const two = pool("192.0.2.10-192.0.2.11");
 
 /** Services are as old as the order of their names. */
@@ -38,7 +39,7 @@ function reconcile(
   objects: readonly ObjectLike[],
   hasCloudProvider = false,
 ) {
-  const { plan, indexes } = loadBalancerController({ addresses, reservedPorts: [22], hasCloudProvider });
+  const { plan, indexes } = loadBalancerController({ addresses, reservedPorts: [22], hasCloudProvider, floatingIp });
   const first = plan(tableView(objects, { indexes }), "", contextAt());
   const written = first.steps.flat().flatMap((action) => (action.verb === "update" ? [action.object] : []));
   const after = objects.map((old) => written.find(({ metadata }) => metadata?.name === old.metadata?.name) ?? old);
@@ -62,6 +63,34 @@ test("a Service waits with a repeated Event until a deletion frees an address", 
   expect(waiting).toEqual(["c: Waiting for an address: the load balancer address pool has no free IPv4 address"]);
   expect(again(noon + pendingEventEveryMs).events).toHaveLength(1);
   expect(reconcile(two, services.slice(1)).assigned).toEqual({ b: "192.0.2.11", c: "192.0.2.10" });
+});
+
+test("Gateways share the ingress's ports of the floating IP, and no other port", () => {
+  const created = (one: Service, day: number, more = {}): Service => ({
+    ...one,
+    metadata: { ...one.metadata, creationTimestamp: `2030-01-0${day}T00:00:00Z`, ...more },
+  });
+  const own = service("ingress", { type: "ClusterIP", externalIPs: [floatingIp] });
+  const gateway = (name: string, port: number, spec: Service["spec"] = {}, day = 3): Service =>
+    created(service(name, { ports: [{ name: `http-${port}`, port }], ...spec }), day, {
+      annotations: { "keelson.dev/gateway-labels": "" },
+    });
+  const services = [
+    created(own, 2, { namespace: "kube-system" }),
+    ...[gateway("a", 80), gateway("b", 80), gateway("c", 8080), gateway("d", 8080), gateway("e", 22)],
+    gateway("older", 80, {}, 1),
+    gateway("restricted", 80, { loadBalancerSourceRanges: ["10.0.0.0/8"] }),
+    created(service("plain", { ports: [{ port: 81 }] }), 3),
+    created(service("asking", { ports: [{ port: 82 }], loadBalancerIP: floatingIp }), 3),
+    created(service("contesting", { loadBalancerIP: floatingIp }), 3),
+  ];
+  const holdersWith = (addresses: LoadBalancerOptions["addresses"]): readonly Service[] =>
+    reconcile(addresses, services).services.filter((one) => loadBalancerIpsOf(one).includes(floatingIp));
+  expect(holdersWith("nodes").map(({ metadata }) => metadata.name)).toEqual(["a", "b", "c", "asking"]);
+  // No proxy may announce it.
+  expect(holdersWith(two)).toMatchObject([
+    { metadata: { name: "asking" }, status: { conditions: [{ reason: "NodeAddresses" }] } },
+  ]);
 });
 
 test("a requested address is saved for its Service, and never taken from another", () => {

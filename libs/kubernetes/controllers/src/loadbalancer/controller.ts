@@ -30,14 +30,17 @@ import { eventAbout } from "../shared/events.ts";
 import { sameJson } from "../shared/names.ts";
 import { statusUpdate } from "../shared/status.ts";
 import { type Assignment, statusWith } from "./assignment.ts";
+import { assignFloatingIp, isOfGateway } from "./from-floating-ip.ts";
 import { assignFromNodes } from "./from-nodes.ts";
-import { assignFromPool } from "./from-pool.ts";
+import { assignFromPool, requestedBy } from "./from-pool.ts";
 
 export type LoadBalancerOptions = {
   /** Undefined: nothing is assigned, and earlier assignments are withdrawn. */
   readonly addresses: "nodes" | AddressPool | undefined;
   /** Ports that no Service gets on the nodes' addresses. */
   readonly reservedPorts: readonly number[];
+  /** The control planes' floating IP, if they have one. */
+  readonly floatingIp?: string | undefined;
   /** Services without a `loadBalancerClass` belong to the cloud provider. */
   readonly hasCloudProvider: boolean;
 };
@@ -81,10 +84,12 @@ function planLoadBalancers(options: LoadBalancerOptions, view: ObjectView, { now
   const external = view.by(type, "external", "true");
   const ours = external.filter((service) => isOurs(options, service)).toSorted(oldestFirst);
   const assignments = assign(options, view, { ours, external });
-  const source = options.addresses === "nodes" ? "NodeAddresses" : "AddressPool";
   const writes = external.flatMap((service) => {
     const assignment = assignments.get(service);
     if (assignment === undefined && !hasOurAddresses(service)) return [];
+    // The proxies announce an address of the pool, and must leave the floating IP to its holder.
+    const source =
+      options.addresses === "nodes" || requestsFloatingIp(options, service) ? "NodeAddresses" : "AddressPool";
     return write(service, { addresses: assignment?.addresses ?? [], source, nowMs }) ?? [];
   });
   const reported = new Map<string, { problem: string; atMs: number }>();
@@ -108,10 +113,36 @@ function planLoadBalancers(options: LoadBalancerOptions, view: ObjectView, { now
   };
 }
 
-function assign(
+/** `ours`: those to which this controller assigns addresses, oldest first. */
+type Services = { readonly ours: readonly Service[]; readonly external: readonly Service[] };
+
+/** A Gateway that has no address of its own gets the floating IP before those of the nodes. */
+function assign(options: LoadBalancerOptions, view: ObjectView, services: Services): ReadonlyMap<Service, Assignment> {
+  const { addresses, floatingIp: address, reservedPorts } = options;
+  const { ours, external } = services;
+  const usual = assignUsual(options, view, { external, ours: ours.filter((one) => !requestsFloatingIp(options, one)) });
+  if (address === undefined || addresses === undefined) return usual;
+  const wanting = ours.filter(
+    (one) =>
+      requestsFloatingIp(options, one) || (addresses === "nodes" && isOfGateway(one) && requestedBy(one) === undefined),
+  );
+  const withExternalIps = external.filter(({ spec }) => (spec?.externalIPs ?? []).length > 0);
+  const all = new Map(usual);
+  for (const [service, floating] of assignFloatingIp(wanting, { address, reservedPorts, withExternalIps })) {
+    const both = [...floating.addresses, ...(usual.get(service)?.addresses ?? [])];
+    all.set(service, { addresses: both, problem: both.length > 0 ? undefined : floating.problem });
+  }
+  return all;
+}
+
+function requestsFloatingIp({ floatingIp }: LoadBalancerOptions, service: Service): boolean {
+  return floatingIp !== undefined && requestedBy(service) === floatingIp;
+}
+
+function assignUsual(
   { addresses, reservedPorts }: LoadBalancerOptions,
   view: ObjectView,
-  { ours, external }: { readonly ours: readonly Service[]; readonly external: readonly Service[] },
+  { ours, external }: Services,
 ): ReadonlyMap<Service, Assignment> {
   if (addresses === undefined || ours.length === 0) return new Map();
   const nodes = view.list(resources.nodes);

@@ -72,6 +72,7 @@ function addressOf({ status }: Node, family: 4 | 6): string | undefined {
   )?.address;
 }
 
-function portsOf({ spec }: Service): readonly string[] {
+/** Such as `80/TCP`. */
+export function portsOf({ spec }: Service): readonly string[] {
   return (spec?.ports ?? []).map(({ port, protocol = "TCP" }) => `${port}/${protocol}`);
 }
