@@ -7,9 +7,10 @@ import { keyOf, resources, type Secret } from "@keelson/api";
 import { createMemoryApi } from "@keelson/memory-api";
 import { createCa, issueCertificate, nodeUser, renderKubeconfig } from "@keelson/pki";
 import { createVirtualClock } from "@keelson/sim";
-import { afterAll, beforeEach, expect, test } from "vitest";
+import { afterAll, beforeEach, expect, onTestFinished, test } from "vitest";
 import { allowJoining, reconcileRbac } from "../api/join-objects.ts";
 import {
+  excludeEarlierRelease,
   expireSharedSecret,
   newCertificateKey,
   readSharedSecret,
@@ -18,7 +19,7 @@ import {
 } from "../api/shared-secrets.ts";
 import { createToken, deleteTokens, type TokenRequest } from "../api/token-operations.ts";
 import { machineFiles } from "../files.ts";
-import { sharedFiles } from "../pki/shared-keys.ts";
+import { encryptionFiles, sharedFiles } from "../pki/shared-keys.ts";
 import { removeBootstrapKubeconfig } from "./bootstrap-kubeconfig.ts";
 import { legacyBindings, removeLegacyBindings } from "./legacy-bindings.ts";
 
@@ -65,6 +66,22 @@ test("keys that were uploaded without an owner expire too", async () => {
   expect(await secrets()).toHaveLength(1);
   await expireSharedSecret(api, clock.wallMs() + 2 * hourMs);
   expect(await secrets()).toEqual([]);
+});
+
+test("once the cluster has generated keys, release 0.8 misses a key that this one still finds", async () => {
+  const uploaded = async (): Promise<Secret> => (await secrets()).at(-1) as Secret;
+  await uploadCerts(api, files, key, 0);
+  await excludeEarlierRelease(api, files);
+  expect((await uploaded()).data).toHaveProperty(["sa.key"]);
+  for (const file of encryptionFiles) {
+    writeWhole(files.pki(file), `text of ${file}`);
+    onTestFinished(() => rmSync(files.pki(file)));
+  }
+  for (const change of [() => excludeEarlierRelease(api, files), () => uploadCerts(api, files, key, 0)]) {
+    await change();
+    expect((await uploaded()).data).not.toHaveProperty(["sa.key"]);
+    expect(readSharedSecret(await uploaded(), key)["sa.key"]).toBe("text of sa.key");
+  }
 });
 
 const token = { id: "abcdef", secret: "0123456789abcdef" };

@@ -2,7 +2,7 @@
 // legacy bindings, and deletes the uploaded CA keys when they have expired.
 import { withAdmin } from "../api/api-access.ts";
 import { reconcileRbac } from "../api/join-objects.ts";
-import { expireSharedSecret } from "../api/shared-secrets.ts";
+import { excludeEarlierRelease, expireSharedSecret } from "../api/shared-secrets.ts";
 import { repeat } from "../repeat.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
 import { removeLegacyBindings } from "./legacy-bindings.ts";
@@ -14,6 +14,7 @@ export function keepClusterAccess({ files, settings }: AgentContext): RunningTas
   return repeat("reconcile the installer's RBAC objects", () =>
     withAdmin(files, async (client) => {
       await expireSharedSecret(client, Date.now());
+      await excludeEarlierRelease(client, files);
       await reconcileRbac(client);
       await removeLegacyBindings(client);
       return { againMs: reconcileEveryMs };

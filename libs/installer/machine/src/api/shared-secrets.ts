@@ -6,7 +6,8 @@ import { resources, type Secret } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import type { MachineFiles } from "../files.ts";
-import { encryptionFiles, sharedFiles } from "../pki/shared-keys.ts";
+import { encryptionFiles, keyringTextOf, sharedFiles } from "../pki/shared-keys.ts";
+import { findSettings } from "../settings/machine-settings.ts";
 import { eventually, refused } from "./api-access.ts";
 import { newJoinToken, tokenSecret } from "./join-token.ts";
 import { open, seal } from "./sealed.ts";
@@ -33,11 +34,39 @@ function secretKey(file: string): string {
   return file.replace("/", "-");
 }
 
+/**
+ * The API server of release 0.8 cannot decrypt with the cluster's generated keys, and its `join` does not know that. It does need
+ * `sa.key`, so it stops before its first change if that has this other name.
+ */
+const hiddenKey = "sa.key.after-0.8";
+
+/** With an encryption configuration that a flag names, release 0.8 gets the file when it joins. */
+function excludesEarlierRelease(files: MachineFiles): boolean {
+  const configuration = findSettings(files.settings)?.cluster.extraArgs?.["apiserver"]?.["encryption-provider-config"];
+  return keyringTextOf(files) !== undefined && configuration === undefined;
+}
+
+/** For a Secret that was uploaded before the cluster had generated its keys. */
+export async function excludeEarlierRelease(client: ApiClient, files: MachineFiles): Promise<void> {
+  if (!excludesEarlierRelease(files)) return;
+  const found = await client.get(resources.secrets, secretPath);
+  if (!found.ok && found.status.code !== 404) throw refused(secretPath, found.status);
+  const sealed = found.ok ? found.object.data?.["sa.key"] : undefined;
+  if (!found.ok || sealed === undefined) return;
+  const { resourceVersion } = found.object.metadata;
+  const patch = { metadata: { resourceVersion }, data: { "sa.key": null, [hiddenKey]: sealed } };
+  const patched = await client.patch(resources.secrets, secretPath, patch, { type: "merge" });
+  if (!patched.ok && ![404, 409].includes(patched.status.code))
+    throw refused(`to update ${secretPath}`, patched.status);
+}
+
 export function sharedSecret(files: MachineFiles, certificateKey: string): Secret {
+  const nameOf = (file: string): string =>
+    file === "sa.key" && excludesEarlierRelease(files) ? hiddenKey : secretKey(file);
   const data = Object.fromEntries(
     uploadedFiles
       .filter((file) => existsSync(files.pki(file)) || !mayLack(file))
-      .map((file) => [secretKey(file), seal(readFileSync(files.pki(file)), keyOfText(certificateKey))]),
+      .map((file) => [nameOf(file), seal(readFileSync(files.pki(file)), keyOfText(certificateKey))]),
   );
   return { apiVersion: "v1", kind: "Secret", metadata: { name: sharedSecretName, namespace: "kube-system" }, data };
 }
@@ -99,7 +128,7 @@ export function readSharedSecret(secret: Secret, certificateKey: string): Readon
   const key = keyOfText(certificateKey);
   const texts: Record<string, string> = {};
   for (const file of uploadedFiles) {
-    const sealed = secret.data?.[secretKey(file)];
+    const sealed = secret.data?.[secretKey(file)] ?? (file === "sa.key" ? secret.data?.[hiddenKey] : undefined);
     if (sealed === undefined && mayLack(file)) continue;
     if (sealed === undefined) throw new AppError("machine.bad-key", `the Secret ${sharedSecretName} lacks ${file}`);
     texts[file] = open(sealed, key);
