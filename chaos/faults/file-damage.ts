@@ -18,13 +18,19 @@ export type DataFile = {
 
 /** A file is taken to end at its first block of this size that has only zeros. */
 const blockBytes = 256 * 1024;
+const flipTriesMax = 1_000;
+const rememberedRepairsMax = 2;
+/** Where a member that has repaired itself keeps the files that it no longer uses. */
+const setAside = /(^|\/)damaged(\/|$)/;
 const zeros = Buffer.alloc(blockBytes);
 
-/** Everything in `dataDir`, sorted by path. What a running member removes meanwhile is left out. */
+/** Everything in `dataDir`, sorted by path. What a member has set aside, or removes meanwhile, is left out. */
 export async function listDataFiles(dataDir: string): Promise<DataFile[]> {
+  const entries = await readdir(dataDir, { recursive: true, withFileTypes: true });
   const files: DataFile[] = [{ path: ".", kind: "./", isDirectory: true, usedBytes: 0 }];
-  for (const entry of await readdir(dataDir, { recursive: true, withFileTypes: true })) {
+  for (const entry of entries) {
     const path = relative(dataDir, join(entry.parentPath, entry.name));
+    if (setAside.test(path)) continue;
     const kind = path.replaceAll(/(?<![a-z])(?=[a-f]*\d)[\da-f]+(?:[-._]+(?=[a-f]*\d)[\da-f]+)*/g, "*");
     if (entry.isDirectory()) files.push({ path, kind: `${kind}/`, isDirectory: true, usedBytes: 0 });
     const usedBytes = entry.isFile() ? await unlessGone(usedBytesOf(join(dataDir, path))) : undefined;
@@ -47,11 +53,13 @@ export function pickFileToFlip(files: readonly DataFile[], prng: Prng): DataFile
 /** Flips one bit of a byte that is not zero, since most zeros are free space. Returns what it did. */
 export async function flipBit(dataDir: string, { path, usedBytes }: DataFile, prng: Prng): Promise<string> {
   await using file = await open(join(dataDir, path), "r+");
-  const bytes = await readAt(file, 0, usedBytes);
-  const filled = [...bytes.keys()].filter((offset) => bytes[offset] !== 0);
-  const offset = filled.length > 0 ? prng.pick(filled) : 0;
+  let offset = 0;
+  let byte = 0;
+  for (let tries = 0; byte === 0 && tries < flipTriesMax; tries++) {
+    offset = prng.below(usedBytes);
+    byte = (await readAt(file, offset, 1))[0] ?? 0;
+  }
   const bit = prng.below(8);
-  const [byte = 0] = await readAt(file, offset, 1); // a running member may have written it meanwhile
   await file.write(Uint8Array.of(byte ^ (1 << bit)), 0, 1, offset);
   return `bit ${bit} of byte ${offset} of ${path} is flipped`;
 }
@@ -88,6 +96,16 @@ export async function putCopyBack(dataDir: string, file: DataFile, copyDir: stri
     await writeFile(target, older);
   }
   return `${file.path} is put back to an older copy`;
+}
+
+/**
+ * A member that needs repair again and again stops, because its disk is failing. This deletes its record of repairs well before
+ * that, as an operator does who has replaced the disk.
+ */
+export async function forgetRepairs(dataDir: string): Promise<void> {
+  const path = join(dataDir, "repairs.json");
+  const record = await unlessGone(readFile(path, "utf8"));
+  if ((record?.match(/"kind"/g)?.length ?? 0) >= rememberedRepairsMax) await rm(path, { force: true });
 }
 
 /** Undefined if the action failed because its file no longer exists. */

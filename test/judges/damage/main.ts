@@ -1,5 +1,5 @@
 // Damages the files of one member of three, again and again, under etcd's Go client. Exits with 1 unless the store became whole
-// by itself after every trial, without a wrong answer. With --etcd it only reports the same for etcd. See README.md.
+// by itself after every round, without a wrong answer. With --etcd it only reports the same for etcd. See README.md.
 import { appendFileSync, cpSync, existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { listDataFiles } from "../../../chaos/faults/file-damage.ts";
 import { buildEtcd, buildGoProgram } from "../../harness/go-programs.ts";
 import { type ClusterOptions, JudgedCluster } from "./judged-cluster.ts";
 import { type Result, summarize } from "./summary.ts";
-import { runTrial, type Trial } from "./trial.ts";
+import { runRound, type Round } from "./round.ts";
 
 const { values } = parseArgs({
   options: {
@@ -25,23 +25,23 @@ const { values } = parseArgs({
   },
 });
 
-/** A member that needs more repairs in a row stops, because its disk is failing. The next trial gets a new cluster. */
-const trialsPerMember = 3;
+/** Then the next round gets a new cluster, so that the WAL and the archive stay small. */
+const roundsPerMember = 10;
 const portsPerCluster = 20;
 
-await ensureBundles();
+if (!values.etcd) await ensureBundles();
 process.env["NODE_OPTIONS"] = ownModulesFlag;
 const client = await buildGoProgram(join(import.meta.dirname, "client"), "damage-client");
 const etcd = values.etcd ? await buildEtcd() : undefined;
 const endMs = performance.now() + Number(values.minutes) * 60_000;
 const results = readResults();
-const planned = (await planTrials()).filter((trial) => new RegExp(values.only).test(trial.name));
-const waiting = planned.filter((trial) => !results.some(({ name }) => name === trial.name));
-await Promise.all(Array.from({ length: Number(values.clusters) }, (_, number) => runTrials(optionsOf(number))));
+const planned = (await planRounds()).filter((round) => new RegExp(values.only).test(round.name));
+const waiting = planned.filter((round) => !results.some(({ name }) => name === round.name));
+await Promise.all(Array.from({ length: Number(values.clusters) }, (_, number) => runRounds(optionsOf(number))));
 
 process.stdout.write(`\n${summarize(results)}\n`);
 const hasFailed = !values.etcd && results.some(({ outcome }) => outcome !== undefined && outcome.verdict !== "whole");
-if (waiting.length > 0) process.stdout.write(`${waiting.length} trials are left\n`);
+if (waiting.length > 0) process.stdout.write(`${waiting.length} rounds are left\n`);
 process.exitCode = hasFailed ? 1 : waiting.length > 0 ? 2 : 0;
 
 function optionsOf(number: number): ClusterOptions {
@@ -55,33 +55,33 @@ function readResults(): Result[] {
 }
 
 /** Every harm for each kind of file and directory that a member has, and then the flips. */
-async function planTrials(): Promise<(Trial & { readonly name: string })[]> {
+async function planRounds(): Promise<(Round & { readonly name: string })[]> {
   const cluster = await JudgedCluster.start(optionsOf(0));
   const dataDir = cluster.store.dataDir(must(cluster.store.names[0], "there are members"));
   const files = await listDataFiles(dataDir).finally(() => cluster.stop());
-  const trials = [];
+  const rounds = [];
   for (const [kind, ofKind] of Map.groupBy(files, (file) => file.kind)) {
     const canBeCut = ofKind.some(({ usedBytes }) => usedBytes > 0);
     for (const harm of canBeCut ? (["cut", "deleted", "older"] as const) : (["deleted", "older"] as const))
       for (const isRunning of [false, true])
-        trials.push({ name: `${kind} ${harm} ${isRunning ? "running" : "stopped"}`, harm, kind, isRunning });
+        rounds.push({ name: `${kind} ${harm} ${isRunning ? "running" : "stopped"}`, harm, kind, isRunning });
   }
   for (let flip = 1; flip <= Number(values.flips); flip++)
-    trials.push({ name: `flip ${flip}`, harm: "flipped" as const, isRunning: flip % 2 === 0 });
-  return trials;
+    rounds.push({ name: `flip ${flip}`, harm: "flipped" as const, isRunning: flip % 2 === 0 });
+  return rounds;
 }
 
-/** Takes trials until none is left. A cluster is used until one fails on it. */
-async function runTrials(options: ClusterOptions): Promise<void> {
+/** Takes rounds until none is left. A cluster is used until one fails on it. */
+async function runRounds(options: ClusterOptions): Promise<void> {
   while (waiting.length > 0 && performance.now() < endMs) {
     const cluster = await JudgedCluster.start(options);
     try {
-      for (const victim of Array.from({ length: trialsPerMember }, () => cluster.store.names).flat()) {
-        const trial = performance.now() < endMs ? waiting.shift() : undefined;
-        if (trial === undefined) return;
-        const prng = createPrng(values.seed).fork(trial.name);
-        const outcome = await runTrial(trial, { cluster, victim, prng });
-        record({ name: trial.name, harm: trial.harm, ...(outcome && { outcome }) });
+      for (const victim of Array.from({ length: roundsPerMember }, () => cluster.store.names).flat()) {
+        const round = performance.now() < endMs ? waiting.shift() : undefined;
+        if (round === undefined) return;
+        const prng = createPrng(values.seed).fork(round.name);
+        const outcome = await runRound(round, { cluster, victim, prng });
+        record({ name: round.name, harm: round.harm, ...(outcome && { outcome }) });
         if (outcome === undefined || outcome.verdict === "whole") continue;
         if (etcd === undefined) keepLogs(cluster);
         break;

@@ -1,8 +1,8 @@
 // The table at the end of a run: the verdicts for each harm, and for the flips also by kind of file.
-import { type Outcome, type Trial, verdicts } from "./trial.ts";
+import { type Outcome, type Round, verdicts } from "./round.ts";
 
-/** Without an outcome, the trial found nothing to damage. */
-export type Result = { readonly name: string; readonly harm: Trial["harm"]; readonly outcome?: Outcome };
+/** Without an outcome, the round found nothing to damage. */
+export type Result = { readonly name: string; readonly harm: Round["harm"]; readonly outcome?: Outcome };
 
 export function summarize(results: readonly Result[]): string {
   const done = results.flatMap(({ harm, outcome }) => (outcome === undefined ? [] : [{ harm, ...outcome }]));
@@ -13,7 +13,7 @@ export function summarize(results: readonly Result[]): string {
     ["all", done] as const,
   ];
   const rows = [
-    ["damage", "trials", ...verdicts, "replaced", "slowest, s"],
+    ["damage", "rounds", ...verdicts, "replaced", "slowest, s"],
     ...groups.map(([name, outcomes]) => [name, ...figuresOf(outcomes).map(String)]),
   ];
   const answers = done.reduce((sum, { checkedAnswers }) => sum + checkedAnswers, 0);

@@ -29,7 +29,7 @@ const (
 	auditTimeout   = 5 * time.Second
 	callTimeout    = 500 * time.Millisecond
 	// The pause between the calls of the writer, and of each member's reader.
-	pause = 40 * time.Millisecond
+	pause = 150 * time.Millisecond
 )
 
 type member struct {

@@ -1,4 +1,4 @@
-// One trial: damages one member, and judges what follows. Damage to a running member can stay hidden behind its memory, so
+// One round: damages one member, and judges what follows. Damage to a running member can stay hidden behind its memory, so
 // once the cluster is whole that member is restarted, and the cluster must become whole again.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,6 +11,7 @@ import {
   type DataFile,
   deleteFile,
   flipBit,
+  forgetRepairs,
   keepCopy,
   listDataFiles,
   pickFileToFlip,
@@ -19,7 +20,7 @@ import {
 } from "../../../chaos/faults/file-damage.ts";
 import { commitMs, type JudgedCluster } from "./judged-cluster.ts";
 
-export type Trial = {
+export type Round = {
   readonly harm: "flipped" | "cut" | "deleted" | "older";
   /** The kind of file. Undefined: a random one. */
   readonly kind?: string;
@@ -50,40 +51,44 @@ type Scene = { readonly cluster: JudgedCluster; readonly victim: string; readonl
 const wholeMsMax = 60_000;
 /** A member that has exited this often after one damage is in a restart loop, and is not waited for any longer. */
 const exitsMax = 5;
-const pollMs = 100;
+/** The pause between two looks grows with the wait, from the first to the second. */
+const pollMsMin = 150;
+const pollMsMax = 2_000;
 
 /** Undefined: there is no such file, or it never changes, so nothing was damaged. */
-export async function runTrial(trial: Trial, scene: Scene): Promise<Outcome | undefined> {
+export async function runRound(round: Round, scene: Scene): Promise<Outcome | undefined> {
   const { cluster, victim, prng } = scene;
   const { store, restarter } = cluster;
   const before = await awaitWhole(scene);
-  if (before.ids === undefined) throw new Error(`the cluster is not whole before a trial: ${before.problem}`);
+  if (before.ids === undefined) throw new Error(`the cluster is not whole before a round: ${before.problem}`);
   const checkedBefore = cluster.checkedAnswers;
   const others = store.others(victim);
   const exitsOfOthers = (): number => others.reduce((sum, name) => sum + restarter.exits(name), 0);
   const exitsBefore = exitsOfOthers();
+  await forgetRepairs(store.dataDir(victim));
   await cluster.ask("compact");
   if (prng.chance(0.3)) await moveLeader(scene, before.ids);
   const role = (await store.leader()) === victim ? "leader" : "follower";
   const signal = prng.pick(["SIGTERM", "SIGKILL"] as const);
 
-  const older = trial.harm === "older" ? await keepOlderCopy(trial, scene) : undefined;
-  if (!trial.isRunning) await restarter.stop(victim, signal);
-  const file = trial.harm === "older" ? older : await pickFile(trial, scene);
-  const done = file && (await unlessGone(harm(trial, file, scene)));
-  if (!trial.isRunning) restarter.start(victim);
+  const older = round.harm === "older" ? await keepOlderCopy(round, scene) : undefined;
+  if (!round.isRunning) await restarter.stop(victim, signal);
+  const file = round.harm === "older" ? older : await pickFile(round, scene);
+  const done = file && (await unlessGone(harm(round, file, scene)));
+  if (!round.isRunning) restarter.start(victim);
   if (file === undefined || done === undefined) return undefined;
 
   let after = await awaitWhole(scene);
-  if (trial.isRunning && after.verdict === "whole") {
+  if (round.isRunning && after.verdict === "whole") {
     await restarter.stop(victim, signal);
     restarter.start(victim);
     const again = await awaitWhole(scene);
     after = { ...again, wholeMs: Math.max(after.wholeMs, again.wholeMs) };
   }
-  const isReplaced = (name: string): boolean => after.ids !== undefined && after.ids.get(name) !== before.ids?.get(name);
+  const isReplaced = (name: string): boolean =>
+    after.ids !== undefined && after.ids.get(name) !== before.ids?.get(name);
   const areOthersHarmed = exitsOfOthers() > exitsBefore || others.some(isReplaced);
-  const state = trial.isRunning ? `running, later ${signal}` : `after ${signal}`;
+  const state = round.isRunning ? `running, later ${signal}` : `after ${signal}`;
   return {
     verdict: areOthersHarmed && after.verdict !== "wrong answer" ? "others harmed" : after.verdict,
     kind: file.kind,
@@ -99,7 +104,7 @@ async function awaitWhole({ cluster, victim }: Scene): Promise<Judgement> {
   const { store, restarter } = cluster;
   const startedMs = performance.now();
   const exitsBefore = restarter.exits(victim);
-  for (; ; await sleep(pollMs)) {
+  for (let pollMs = pollMsMin; ; pollMs = Math.min(1.2 * pollMs, pollMsMax)) {
     const voters = await compareVoters(store);
     // A member that differs from the others must still not say anything wrong.
     const mayAnswer = voters.areEqual || voters.problem === "the hashes differ";
@@ -112,6 +117,7 @@ async function awaitWhole({ cluster, victim }: Scene): Promise<Judgement> {
       return { verdict: "not whole", wholeMs, problem: `it stays down: ${lastError(store.logFile(victim))}` };
     if (wholeMs > wholeMsMax)
       return { verdict: "not whole", wholeMs, problem: voters.areEqual ? (unanswered ?? "too late") : voters.problem };
+    await sleep(pollMs);
   }
 }
 
@@ -122,7 +128,7 @@ async function moveLeader({ cluster: { store }, victim }: Scene, ids: ReadonlyMa
   await leader.unary(etcdserverpb.Maintenance.MoveLeader, request, { timeoutMs: 2_000 }).catch(() => undefined);
 }
 
-async function pickFile({ kind }: Trial, { cluster, victim, prng }: Scene): Promise<DataFile | undefined> {
+async function pickFile({ kind }: Round, { cluster, victim, prng }: Scene): Promise<DataFile | undefined> {
   const files = await listDataFiles(cluster.store.dataDir(victim));
   if (kind === undefined) return pickFileToFlip(files, prng);
   const ofKind = files.filter((file) => file.kind === kind);
@@ -131,10 +137,10 @@ async function pickFile({ kind }: Trial, { cluster, victim, prng }: Scene): Prom
 }
 
 /** Copies a file, and lets the member write on. */
-async function keepOlderCopy(trial: Trial, scene: Scene): Promise<DataFile | undefined> {
+async function keepOlderCopy(round: Round, scene: Scene): Promise<DataFile | undefined> {
   const { cluster, victim } = scene;
   cluster.store.pause(victim);
-  const file = await pickFile(trial, scene);
+  const file = await pickFile(round, scene);
   if (file !== undefined) await keepCopy(cluster.store.dataDir(victim), file, copyDirectory(cluster));
   cluster.store.resume(victim);
   await sleep(commitMs);
@@ -143,9 +149,9 @@ async function keepOlderCopy(trial: Trial, scene: Scene): Promise<DataFile | und
   return file;
 }
 
-function harm(trial: Trial, file: DataFile, { cluster, victim, prng }: Scene): Promise<string | undefined> {
+function harm(round: Round, file: DataFile, { cluster, victim, prng }: Scene): Promise<string | undefined> {
   const dataDir = cluster.store.dataDir(victim);
-  switch (trial.harm) {
+  switch (round.harm) {
     case "flipped":
       return flipBit(dataDir, file, prng);
     case "cut":
