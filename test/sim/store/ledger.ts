@@ -65,8 +65,8 @@ export class Ledger {
       return results;
     };
     const applyStep = state.applyStep.bind(state);
-    state.applyStep = (entries) => {
-      const results = applyStep(entries);
+    state.applyStep = (entries, roomBytes) => {
+      const results = applyStep(entries, roomBytes);
       for (const result of results) this.#compareRenewal(name, result);
       if (state.isApplying) {
         this.#context.count("entry paused");

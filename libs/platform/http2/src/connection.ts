@@ -245,6 +245,10 @@ export class Connection implements StreamHost {
     this.#sender.end(stream, trailers);
   }
 
+  get queuedBytes(): number {
+    return this.#sender.queuedBytes;
+  }
+
   sendReset(stream: Stream, code: number): void {
     this.#table.reset(stream, code);
   }

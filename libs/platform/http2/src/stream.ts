@@ -24,6 +24,8 @@ export interface StreamReceiver {
 
 /** What a stream asks of its connection. */
 export interface StreamHost {
+  /** Bytes of all its streams that are not in a frame yet. */
+  readonly queuedBytes: number;
   sendHeaders(stream: Stream, list: HeaderList): void;
   sendData(stream: Stream, first: Uint8Array, second: Uint8Array | undefined): void;
   sendLast(stream: Stream, data: Uint8Array): void;
@@ -69,6 +71,11 @@ export class Stream {
   /** Bytes handed over that are not in a frame yet. */
   get queuedBytes(): number {
     return this.queue === undefined ? 0 : this.queue.bytes;
+  }
+
+  /** The same for all streams of its connection. */
+  get connectionQueuedBytes(): number {
+    return this.#host.queuedBytes;
   }
 
   /** Sends a header list that does not end the stream. */

@@ -68,6 +68,8 @@ export interface RpcCallContext {
   /** Common name of the verified client certificate, if there was one. */
   readonly peerCommonName: string | undefined;
   readonly cancelled: boolean;
+  /** Set if the transport collects the pieces of a response before it sends any: the most that it takes. */
+  readonly bufferedBytesMax?: number;
   /** Called once when the caller goes away or its deadline passes; at once if it already has. */
   onCancel(callback: () => void): void;
   /** Called once when the call's buffers are released: its last byte was written to the socket, or it was aborted. */
@@ -96,6 +98,8 @@ export interface RpcSink<Response> {
   sendPieces?(message: RpcPieces): Promise<void>;
   /** Resolves when the transport takes more, or the call was cancelled. */
   drained(): Promise<void>;
+  /** True while the other calls of its connection have so much unsent that this one should not add to it. */
+  isCongested?(): boolean;
   /** Sends the initial metadata now, before the first message. */
   flushHeaders(): void;
 }

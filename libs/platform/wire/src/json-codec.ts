@@ -28,33 +28,39 @@ export function messageToJson(type: string, message: object): string {
 }
 
 /**
- * The same text in pieces of about `pieceLength` characters, cut between the items of the message's lists: whoever
+ * The same text in pieces of about `pieceLength` characters, cut between the items of its lists at any depth: whoever
  * writes a large answer does something else between two of them.
  */
 export function* messageToJsonPieces(type: string, message: object, pieceLength: number): Generator<string> {
-  let piece = "{";
-  let first = true;
-  for (const field of fieldsOf(type)) {
-    const value = (message as Readonly<Record<string, unknown>>)[field.property];
-    const items = field.repeated === true ? ((value ?? []) as readonly unknown[]) : undefined;
-    if (!isShown(field, value)) continue;
-    piece += `${first ? "" : ","}${JSON.stringify(field.name)}:`;
-    first = false;
-    if (items === undefined) {
-      piece += toText(toScalar(field, value));
-      continue;
-    }
-    let separator = "[";
-    for (const item of items) {
-      piece += separator + toText(toScalar(field, item));
-      separator = ",";
-      if (piece.length < pieceLength) continue;
+  let piece = "";
+  for (const text of textsOf(type, message)) {
+    if (piece.length >= pieceLength) {
       yield piece;
       piece = "";
     }
-    piece += "]";
+    piece += text;
   }
-  yield `${piece}}`;
+  yield piece;
+}
+
+function* textsOf(type: string, message: object): Generator<string> {
+  if (!fieldsOf(type).some(({ kind, repeated }) => kind === "message" || repeated === true))
+    return yield messageToJson(type, message);
+  let separator = "{";
+  for (const field of fieldsOf(type)) {
+    const value = (message as Readonly<Record<string, unknown>>)[field.property];
+    if (!isShown(field, value)) continue;
+    yield `${separator}${JSON.stringify(field.name)}:`;
+    separator = ",";
+    const isList = field.repeated === true;
+    for (const [at, item] of (isList ? (value as readonly unknown[]) : [value]).entries()) {
+      if (isList) yield at === 0 ? "[" : ",";
+      if (field.kind === "message") yield* textsOf(field.of ?? "", item as object);
+      else yield toText(toScalar(field, item));
+    }
+    if (isList) yield "]";
+  }
+  yield separator === "{" ? "{}" : "}";
 }
 
 /** Reads one message, or the values to make one from: what is not in the text is not in the result. Throws JsonError. */

@@ -6,6 +6,7 @@ import type { MvccStore, RevisionLog, RevisionRecord, StepMeter, Steps, TxnOptio
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { mayAdminister, mayAskAnything, mayDelete, mayPut, mayTransact, mayUseLease } from "./authorize.ts";
 import type { Actor, ApplyResponse, ApplyResult, EtcdError, LeaseInfo, Outcome, StateEntry } from "./contract.ts";
+import { type Operation, ReadBudget, type ReadRoom } from "./deferred-reads.ts";
 import { writeDowngradeTarget } from "./downgrade-target.ts";
 import { etcdErrors, ok, refused } from "./errors.ts";
 import { granted, isDue, renewed } from "./lease-requests.ts";
@@ -14,9 +15,10 @@ import { adoptLineage } from "./new-history.ts";
 import { decodeProposal } from "./proposal.ts";
 import { revisionError } from "./range-request.ts";
 import { checkDeleteRange, checkLeaseGrant, checkPut, checkTxn } from "./request-checks.ts";
+import { ResponseReads } from "./response-reads.ts";
 import { resultsOf } from "./sessions/txn-outcome.ts";
 import type { StateInstance } from "./state-instance.ts";
-import { checkPath, checkPutState, decidePath, hasRanges, TxnRun } from "./txn.ts";
+import { checkPath, checkPutState, decidePath, hasRanges, operationsOn, TxnRun } from "./txn.ts";
 
 /** The result of an entry. `record` is decoded on demand, and callers read it while it is still cached. */
 class Applied implements ApplyResult {
@@ -45,7 +47,10 @@ interface Context {
   readonly term: number;
   readonly cause: Uint8Array;
   readonly clusterTimeMs: number;
-  readonly reads: boolean;
+  /** Whether a request on this member waits for the response. */
+  readonly isOwn: boolean;
+  /** Undefined: a response holds all its reads. */
+  readonly room: ReadRoom | undefined;
   readonly meter: StepMeter;
 }
 
@@ -59,7 +64,7 @@ export interface EntryEffect {
 export function* applyEntry(
   state: StateInstance,
   entry: StateEntry,
-  options: { readonly clusterTimeMs: number; readonly meter: StepMeter },
+  options: Pick<Context, "clusterTimeMs" | "meter" | "room">,
 ): Steps<EntryEffect> {
   const proposal = decodeProposal(entry.payload);
   const clusterTimeMs = Math.max(options.clusterTimeMs, proposal?.clusterTimeMs ?? 0);
@@ -67,7 +72,7 @@ export function* applyEntry(
   const before = store.revision;
   const { term, own } = entry;
   const cause = proposal?.cause ?? emptyBytes;
-  const context = { state, term, cause, clusterTimeMs, reads: own !== false, meter: options.meter };
+  const context = { state, term, cause, clusterTimeMs, isOwn: own !== false, meter: options.meter, room: options.room };
   const outcome =
     proposal === undefined ? refused(etcdErrors.malformedProposal) : yield* applyProposal(context, proposal);
   // A lineage can move the revision, but makes none.
@@ -136,8 +141,13 @@ function commit({ state }: Context, txn: WriteTxn): void {
   state.store.commit();
 }
 
-function runOf({ state, meter, reads }: Context, txn: WriteTxn): TxnRun {
+function runOf({ state, meter }: Context, txn: WriteTxn, reads: ResponseReads | undefined): TxnRun {
   return new TxnRun(state.store, { txn, meter, reads });
+}
+
+function readsOf(context: Context, operations: () => readonly Operation[]): ResponseReads | undefined {
+  const { state, isOwn, room } = context;
+  return isOwn ? new ResponseReads(room && new ReadBudget(room, state.store.log.stepSize), operations) : undefined;
 }
 
 function applyPut(context: Context, request: etcdserverpb.PutRequest): Outcome<ApplyResponse> {
@@ -146,22 +156,25 @@ function applyPut(context: Context, request: etcdserverpb.PutRequest): Outcome<A
   const problem =
     checkPut(request) ?? (hasLease ? checkPutState(store, request, () => true) : etcdErrors.leaseNotFound);
   if (problem !== undefined) return refused(problem);
+  const reads = request.prevKv ? readsOf(context, () => [{ requestPut: request }]) : undefined;
+  const before = store.revision;
   const txn = store.begin(context);
-  const { prevKv } = runOf(context, txn).put(request);
+  const { prevKv } = runOf(context, txn, reads).put(request);
   commit(context, txn);
-  return ok({ op: "put", message: { header: undefined, prevKv } });
+  return ok({ op: "put", message: { header: undefined, prevKv }, missing: reads?.missing(before, store.revision) });
 }
 
 function* applyDeleteRange(context: Context, request: etcdserverpb.DeleteRangeRequest): Steps<Outcome<ApplyResponse>> {
   const problem = checkDeleteRange(request);
   if (problem !== undefined) return refused(problem);
+  const { store } = context.state;
+  const reads = request.prevKv ? readsOf(context, () => [{ requestDeleteRange: request }]) : undefined;
+  const before = store.revision;
   const { prevKvs, deleted } = yield* transact(context, { mayPause: request.rangeEnd.length > 0 }, (txn) =>
-    runOf(context, txn).deleteRange(request, { mayOmitPrevKvs: true }),
+    runOf(context, txn, reads).deleteRange(request),
   );
-  const message = { header: undefined, deleted, prevKvs: prevKvs ?? [] };
-  return ok(
-    prevKvs === undefined ? { op: "deleteRange", message, omitsPrevKvs: true } : { op: "deleteRange", message },
-  );
+  const message = { header: undefined, deleted, prevKvs };
+  return ok({ op: "deleteRange", message, missing: reads?.missing(before, store.revision) });
 }
 
 function* applyTxn(context: Context, request: etcdserverpb.TxnRequest): Steps<Outcome<ApplyResponse>> {
@@ -174,8 +187,9 @@ function* applyTxn(context: Context, request: etcdserverpb.TxnRequest): Steps<Ou
   const problem = checkPath(store, request, { path, hasLease, revision, compactedRevision });
   if (problem !== undefined) return refused(problem);
   const options = { mayPause: hasRanges(request) };
-  const result = yield* transact(context, options, (txn) => runOf(context, txn).run(request, path));
-  return ok({ op: "txn", message: result });
+  const reads = readsOf(context, () => operationsOn(request, path));
+  const message = yield* transact(context, options, (txn) => runOf(context, txn, reads).run(request, path));
+  return ok({ op: "txn", message, missing: reads?.missing(revision, store.revision) });
 }
 
 /** A transaction that its user was denied is not recorded, so that it can be repeated with a new token. */

@@ -17,6 +17,7 @@ import type {
 import type { authpb, etcdserverpb, storepb } from "@keelson/wire";
 import type { StateCopies } from "./copy/state-copies.ts";
 import type { DatabaseLoader } from "./database/database-loader.ts";
+import type { MissingReads } from "./deferred-reads.ts";
 import type { LogMaintenance } from "./log-maintenance.ts";
 import type { Permissions } from "./permissions.ts";
 import type { Scrub } from "./scrub.ts";
@@ -46,19 +47,20 @@ export interface StateEntry {
   readonly own?: boolean;
 }
 
+/** A response that may lack some of its reads. The caller completes it in the same turn, before any sweep. */
+export interface PartialResponse<Message> {
+  readonly message: Init<Message>;
+  readonly missing: MissingReads | undefined;
+}
+
 /**
  * The answer to an applied command. Messages lack their header: the caller adds cluster, member and term and takes
  * `revision` of the ApplyResult. Headers nested in a transaction's responses are filled (revision only).
  */
 export type ApplyResponse =
-  | { readonly op: "put"; readonly message: Init<etcdserverpb.PutResponse> }
-  /** With `omitsPrevKvs` they were too many to hold. They are the request's range at the revision before. */
-  | {
-      readonly op: "deleteRange";
-      readonly message: Init<etcdserverpb.DeleteRangeResponse>;
-      readonly omitsPrevKvs?: true;
-    }
-  | { readonly op: "txn"; readonly message: Init<etcdserverpb.TxnResponse> }
+  | ({ readonly op: "put" } & PartialResponse<etcdserverpb.PutResponse>)
+  | ({ readonly op: "deleteRange" } & PartialResponse<etcdserverpb.DeleteRangeResponse>)
+  | ({ readonly op: "txn" } & PartialResponse<etcdserverpb.TxnResponse>)
   | { readonly op: "compaction"; readonly message: Init<etcdserverpb.CompactionResponse> }
   | { readonly op: "leaseGrant"; readonly message: Init<etcdserverpb.LeaseGrantResponse> }
   | { readonly op: "leaseRevoke"; readonly message: Init<etcdserverpb.LeaseRevokeResponse> }
@@ -238,8 +240,10 @@ export interface StoreState {
    * Applies committed entries in one storage transaction, and returns the results of those that it finished. It stops
    * early in an entry that has more work than a step: call it again with the remaining entries. Entries at or below
    * `appliedIndex` are skipped; the rest must follow without a gap. Never throws for what an entry contains.
+   *
+   * `roomBytes` is the memory that is left for responses: see deferred-reads.ts. Without it, they hold all their reads.
    */
-  applyStep(entries: readonly StateEntry[]): ApplyResult[];
+  applyStep(entries: readonly StateEntry[], roomBytes?: number): ApplyResult[];
   /** True once a write has thrown. Memory is ahead of the tables, so the state must be opened again. */
   readonly isBroken: boolean;
   /** True while the entry after `appliedIndex` has begun and not finished. */
@@ -265,7 +269,10 @@ export interface StoreState {
   /** Answers a transaction without writes (see `isReadOnlyTxn`) from local state. */
   readTxn(request: etcdserverpb.TxnRequest): Outcome<Init<etcdserverpb.TxnResponse>>;
   /** `readTxn` in steps, at the revision of the first one. Run them to the end, or end them with `return`. */
-  readTxnSteps(request: etcdserverpb.TxnRequest): Steps<Outcome<Init<etcdserverpb.TxnResponse>>>;
+  readTxnSteps(
+    request: etcdserverpb.TxnRequest,
+    roomBytes?: number,
+  ): Steps<Outcome<PartialResponse<etcdserverpb.TxnResponse>>>;
 
   /** Undefined above the current revision, at revision 1 (empty) and where it has been compacted away. */
   readRevision(revision: number): RevisionRecord | undefined;

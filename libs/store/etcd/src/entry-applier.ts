@@ -5,6 +5,7 @@ import { assert, logIndex, must, revision as toRevision } from "@keelson/base";
 import { StepMeter, type Steps } from "@keelson/mvcc";
 import { applyEntry, type EntryEffect } from "./apply.ts";
 import type { ApplyResult, StateEntry } from "./contract.ts";
+import type { ReadRoom } from "./deferred-reads.ts";
 import { ok } from "./errors.ts";
 import { LeaseForecast } from "./lease-forecast.ts";
 import type { StateInstance } from "./state-instance.ts";
@@ -13,6 +14,8 @@ export class EntryApplier {
   readonly #state: StateInstance;
   /** It counts across entries, so that a batch of many middling deletes pauses too. */
   readonly #meter: StepMeter;
+  /** One object for all steps, because a paused entry keeps it. */
+  readonly #room: ReadRoom = { bytes: 0 };
   #paused: Steps<EntryEffect> | undefined;
   #forecast: LeaseForecast | undefined;
   readonly #mustPause: () => boolean;
@@ -29,8 +32,10 @@ export class EntryApplier {
   }
 
   /** Runs inside a storage write. `entries` begin right after the applied index. Returns the results of those it ends. */
-  step(entries: readonly StateEntry[]): ApplyResult[] {
+  step(entries: readonly StateEntry[], roomBytes?: number): ApplyResult[] {
     const { store } = this.#state;
+    this.#room.bytes = roomBytes ?? 0;
+    const room = roomBytes === undefined ? undefined : this.#room;
     const results: ApplyResult[] = [];
     let { appliedIndex, appliedTerm, clusterTimeMs } = store.position;
     for (const entry of entries) {
@@ -38,7 +43,7 @@ export class EntryApplier {
         applied: appliedIndex,
         entry: entry.index,
       });
-      const steps = this.#paused ?? applyEntry(this.#state, entry, { clusterTimeMs, meter: this.#meter });
+      const steps = this.#paused ?? applyEntry(this.#state, entry, { clusterTimeMs, meter: this.#meter, room });
       const step = steps.next();
       this.#paused = step.done === true ? undefined : steps;
       if (step.done !== true) break;

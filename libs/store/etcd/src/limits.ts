@@ -9,8 +9,12 @@ export const txnOpsMaxDefault = 128;
 /** Nested transactions deeper than this are refused as too many operations (protobuf stops at 100 levels of messages). */
 export const txnDepthMax = 32;
 
-/** A delete's response holds previous key-values of up to the bytes of this many steps. More are read afterwards. */
-export const heldPrevKvSteps = 4;
+/** A response holds reads of up to the bytes of this many steps. More are deferred (deferred-reads.ts). */
+export const heldReadSteps = 4;
+/** A response that is this many times smaller than a step holds its reads however little memory is left. */
+export const smallReadsPerStep = 16;
+/** The reserve for reads that cannot be deferred. */
+export const unrepeatableReadBytesMax = 64 * 1024 * 1024;
 
 /** A part of a dump that has the bytes of more than this many steps is loaded as it arrives, if it holds revisions. */
 export const heldPartSteps = 4;

@@ -22,12 +22,14 @@ export type {
   HashKv,
   LeaseInfo,
   Outcome,
+  PartialResponse,
   PinnedRevision,
   RangeAnswer,
   StateEntry,
   StateLoader,
   StoreState,
 } from "./contract.ts";
+export type { DeferredRead } from "./deferred-reads.ts";
 export { etcdErrors } from "./errors.ts";
 export { inKeyRange, type KeyRange, keyRange } from "./key-range.ts";
 export { prepareLeaseGrant, timeToLive } from "./lease-requests.ts";

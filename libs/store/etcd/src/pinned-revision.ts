@@ -1,13 +1,14 @@
 // Reads that take several steps, at a revision that the sweep leaves alone until they end.
-import type { Init } from "@keelson/base";
 import { type PastView, rangeSlices, type RangeSlice, runRange, StepMeter, type Steps } from "@keelson/mvcc";
 import type { etcdserverpb } from "@keelson/wire";
-import type { Outcome, PinnedRevision, RangeAnswer, RangeReadOptions } from "./contract.ts";
+import type { Outcome, PartialResponse, PinnedRevision, RangeAnswer, RangeReadOptions } from "./contract.ts";
+import { ReadBudget } from "./deferred-reads.ts";
 import { etcdErrors, ok, refused } from "./errors.ts";
 import { queryOf } from "./range-request.ts";
 import { checkTxn } from "./request-checks.ts";
+import { ResponseReads } from "./response-reads.ts";
 import type { StateInstance } from "./state-instance.ts";
-import { checkPath, decidePath, TxnRun } from "./txn.ts";
+import { checkPath, decidePath, operationsOn, TxnRun } from "./txn.ts";
 
 export class Pin implements PinnedRevision {
   readonly revision: number;
@@ -46,7 +47,8 @@ export class Pin implements PinnedRevision {
 export function* readTxnSteps(
   { store }: StateInstance,
   request: etcdserverpb.TxnRequest,
-): Steps<Outcome<Init<etcdserverpb.TxnResponse>>> {
+  roomBytes: number | undefined,
+): Steps<Outcome<PartialResponse<etcdserverpb.TxnResponse>>> {
   const malformed = checkTxn(request, { maxTxnOps: Number.POSITIVE_INFINITY });
   if (malformed !== undefined) return refused(malformed);
   const { revision, compactedRevision } = store;
@@ -54,5 +56,8 @@ export function* readTxnSteps(
   const path = yield* decidePath(store.viewAt(revision), request, meter);
   const problem = checkPath(store, request, { path, hasLease: () => false, revision, compactedRevision });
   if (problem !== undefined) return refused(problem);
-  return ok(yield* new TxnRun(store, { revision, meter, reads: true }).run(request, path));
+  const budget = roomBytes === undefined ? undefined : new ReadBudget({ bytes: roomBytes }, store.log.stepSize);
+  const reads = new ResponseReads(budget, () => operationsOn(request, path));
+  const message = yield* new TxnRun(store, { revision, meter, reads }).run(request, path);
+  return ok({ message, missing: reads.missing(revision, revision) });
 }

@@ -36,6 +36,7 @@ import type {
   LeaseView,
   LoadOptions,
   Outcome,
+  PartialResponse,
   PinnedRevision,
   RangeAnswer,
   RangeReadOptions,
@@ -211,10 +212,10 @@ class StateMachine implements StoreState, DeferredChanges {
     this.#state.sessions.settle();
   }
 
-  applyStep(entries: readonly StateEntry[]): ApplyResult[] {
+  applyStep(entries: readonly StateEntry[], roomBytes?: number): ApplyResult[] {
     const reached = this.#state.store.position.appliedIndex;
     const fresh = entries.filter((entry) => entry.index > reached);
-    return fresh.length === 0 ? [] : this.#write(() => this.#applier.step(fresh));
+    return fresh.length === 0 ? [] : this.#write(() => this.#applier.step(fresh, roomBytes));
   }
 
   get isBroken(): boolean {
@@ -265,11 +266,15 @@ class StateMachine implements StoreState, DeferredChanges {
   }
 
   readTxn(request: etcdserverpb.TxnRequest): Outcome<Init<etcdserverpb.TxnResponse>> {
-    return runAtOnce(this.readTxnSteps(request));
+    const outcome = runAtOnce(this.readTxnSteps(request));
+    return outcome.ok ? ok(outcome.value.message) : outcome;
   }
 
-  readTxnSteps(request: etcdserverpb.TxnRequest): Steps<Outcome<Init<etcdserverpb.TxnResponse>>> {
-    return heldSteps(this.#state, readTxnSteps(this.#state, request));
+  readTxnSteps(
+    request: etcdserverpb.TxnRequest,
+    roomBytes?: number,
+  ): Steps<Outcome<PartialResponse<etcdserverpb.TxnResponse>>> {
+    return heldSteps(this.#state, readTxnSteps(this.#state, request, roomBytes));
   }
 
   readRevision(wanted: number): RevisionRecord | undefined {

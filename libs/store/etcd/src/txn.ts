@@ -17,8 +17,8 @@ import { type etcdserverpb, mvccpb } from "@keelson/wire";
 import type { EtcdError } from "./contract.ts";
 import { etcdErrors } from "./errors.ts";
 import { inKeyRange, type KeyRange, keyRange } from "./key-range.ts";
-import { heldPrevKvSteps } from "./limits.ts";
 import { queryOf } from "./range-request.ts";
+import type { ResponseReads } from "./response-reads.ts";
 import { allHold } from "./txn-compare.ts";
 
 /** Which branch each transaction takes: its own, and per nested transaction in the order of operations. */
@@ -59,6 +59,14 @@ export function* decidePath(view: PastView, request: etcdserverpb.TxnRequest, me
     if (requestTxn !== undefined) nested.push(yield* decidePath(view, requestTxn, meter));
   }
   return { succeeded, nested };
+}
+
+/** The puts, deletes and ranges on the path, in order. */
+export function operationsOn(request: etcdserverpb.TxnRequest, path: TxnPath): etcdserverpb.RequestOp[] {
+  const nested = path.nested.values();
+  return branchOf(request, path.succeeded).flatMap((op) =>
+    op.requestTxn === undefined ? [op] : operationsOn(op.requestTxn, must(nested.next().value, "a path covers it")),
+  );
 }
 
 /** The revisions that were readable when the transaction began. */
@@ -107,12 +115,11 @@ function keepsAnything({ ignoreValue, ignoreLease }: etcdserverpb.PutRequest): b
 
 export type TxnRunOptions = {
   readonly meter: StepMeter;
-  /** False when nobody waits for the response. Ranges and the previous values of deletes are then left out. */
-  readonly reads: boolean;
+  /** Undefined when nobody waits for the response. Ranges and previous values are then left out. */
+  readonly reads: ResponseReads | undefined;
 } & ({ readonly txn: WriteTxn } | { readonly txn?: undefined; /** What it reads. */ readonly revision: number });
 
-/** `prevKvs` is undefined if they were asked for and omitted. */
-type Deletion = { readonly deleted: number; readonly prevKvs: readonly Uint8Array[] | undefined };
+type Deletion = { readonly deleted: number; readonly prevKvs: readonly Uint8Array[] };
 
 /** Runs the path, with a write transaction unless it has no writes. */
 export class TxnRun {
@@ -131,7 +138,7 @@ export class TxnRun {
       if (op.requestPut !== undefined) responses.push({ responsePut: this.put(op.requestPut) });
       else if (op.requestRange !== undefined) responses.push({ responseRange: yield* this.#range(op.requestRange) });
       else if (op.requestDeleteRange !== undefined) {
-        const deletion = yield* this.deleteRange(op.requestDeleteRange, { mayOmitPrevKvs: false });
+        const deletion = yield* this.deleteRange(op.requestDeleteRange);
         responses.push({ responseDeleteRange: { header: this.#header(), ...deletion } });
       } else {
         const innerPath = must(nested.next().value, "a path covers it");
@@ -144,53 +151,51 @@ export class TxnRun {
 
   put(request: etcdserverpb.PutRequest): Init<etcdserverpb.PutResponse> {
     const txn = must(this.#options.txn, "writes come with a write transaction");
-    const before = request.prevKv || keepsAnything(request) ? this.#store.get(request.key) : undefined;
+    const { reads } = this.#options;
+    reads?.nextOperation();
+    const wantsPrevKv = request.prevKv && reads !== undefined;
+    const before = wantsPrevKv || keepsAnything(request) ? this.#store.get(request.key) : undefined;
     const kept = keepsAnything(request) ? mvccpb.KeyValue.decode(must(before, "the key was checked")) : request;
     const { value } = request.ignoreValue ? kept : request;
     const { lease } = request.ignoreLease ? kept : request;
     txn.put({ key: request.key, value, lease });
-    return { header: this.#header(), prevKv: request.prevKv ? before : undefined };
+    const holdsPrevKv = wantsPrevKv && before !== undefined && reads.hold(before.length);
+    return { header: this.#header(), prevKv: holdsPrevKv ? before : undefined };
   }
 
-  /** With `mayOmitPrevKvs`, previous key-values that are too many to hold are left for the caller to read. */
-  *deleteRange(
-    request: etcdserverpb.DeleteRangeRequest,
-    { mayOmitPrevKvs }: { readonly mayOmitPrevKvs: boolean },
-  ): Steps<Deletion> {
+  *deleteRange(request: etcdserverpb.DeleteRangeRequest): Steps<Deletion> {
     const txn = must(this.#options.txn, "writes come with a write transaction");
     const { meter, reads } = this.#options;
-    const { log } = this.#store;
+    reads?.nextOperation();
     const range = keyRange(request.key, request.rangeEnd);
-    const heldBytesMax = mayOmitPrevKvs && !range.single ? heldPrevKvSteps * log.stepSize.bytes : Infinity;
-    let prevKvs: Uint8Array[] | undefined = [];
-    let prevKvBytes = 0;
+    const prevKvs: Uint8Array[] = [];
+    let isReading = request.prevKv;
     let deleted = 0;
     for (const stored of range.single ? [txn.delete(range.from)] : txn.deleteRange(range)) {
       if (stored === undefined) break;
       deleted++;
-      let bytes = stored.length;
-      if (request.prevKv && reads && prevKvs !== undefined) {
-        bytes = wholeLengthOf(stored);
-        prevKvBytes += bytes;
-        prevKvs.push(log.whole(stored));
-        if (prevKvBytes > heldBytesMax) prevKvs = undefined;
-      }
-      if (meter.add(1, bytes)) yield;
+      isReading &&= reads?.hold(wholeLengthOf(stored)) === true;
+      if (isReading) prevKvs.push(this.#store.log.whole(stored));
+      else prevKvs.length = 0;
+      if (meter.add(1, isReading ? wholeLengthOf(stored) : stored.length)) yield;
     }
     return { deleted, prevKvs };
   }
 
   *#range(request: etcdserverpb.RangeRequest): Steps<Init<etcdserverpb.RangeResponse>> {
     const { meter, reads } = this.#options;
-    if (!reads) return {};
+    if (reads === undefined) return {};
+    reads.nextOperation();
     const view = this.#store.viewAt(request.revision > 0 ? request.revision : this.#revision);
     const kvs: Uint8Array[] = [];
     let end = { more: false, count: 0 };
-    for (const slice of rangeSlices(view, queryOf(request, {}))) {
-      kvs.push(...slice.kvs);
+    for (const slice of rangeSlices(view, queryOf(request, { references: true }))) {
+      const bytes = slice.kvs.reduce((sum, kv) => sum + wholeLengthOf(kv), 0);
+      const isHeld = reads.hold(bytes);
+      if (isHeld) kvs.push(...slice.kvs.map(view.log.whole));
       end = { more: slice.more, count: slice.count };
-      const bytes = slice.kvs.reduce((sum, kv) => sum + kv.length, 0);
-      if (!slice.isLast || meter.add(slice.kvs.length, bytes)) yield;
+      if (!slice.isLast || meter.add(slice.kvs.length, isHeld ? bytes : 0)) yield;
+      if (!isHeld) return { header: this.#header() };
     }
     return { header: this.#header(), kvs, ...end };
   }

@@ -1,15 +1,14 @@
-// Proves that a session's transaction enters the log once, that its response can be rebuilt, and that a table which may
+// Proves that a session's transaction enters the log once, and that a table which may
 // have missed an entry claims nothing.
-import { createPrng, type Init, must, type Prng, utf8 } from "@keelson/base";
-import { runAtOnce } from "@keelson/mvcc";
+import { type Init, must, utf8 } from "@keelson/base";
 import { MemoryStorage } from "@keelson/sim";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { expect, test } from "vitest";
 import { sessionLifetimeMs, sessionResultsMax, sessionsMax } from "../src/limits.ts";
 import { createStoreState, DuplicateFilter, encodeProposal, rebuildResponse, type StoreState } from "../src/mod.ts";
-import { Harness, key, responseOf } from "./harness.ts";
+import { Harness, key } from "./harness.ts";
 
-const { TxnRequest, TxnResponse } = etcdserverpb;
+const { TxnRequest } = etcdserverpb;
 const { DUPLICATE, FORGOTTEN, LEADER_BEHIND } = storepb.WithheldReason;
 const put = { success: [{ requestPut: { key: key("a"), value: utf8("v") } }] };
 const writeOf = (sequence: number, more = {}) => ({ session: 7, sequence, lowestOpen: 1, user: "ann", ...more });
@@ -118,28 +117,6 @@ test("the table is bounded in age, sessions and results", () => {
   expect(sessions.count).toBe(1);
 });
 
-test("a rebuilt response equals the original, whatever was written since", () => {
-  const prng = createPrng("sessions");
-  const harness = withSession();
-  const applied = Array.from({ length: 600 }, (_, i) => {
-    const txn = TxnRequest.decode(TxnRequest.encode(transactionOf(prng, 0)));
-    return { txn, write: writeOf(i + 1), result: harness.apply({ txn, sessionWrite: writeOf(i + 1) }) };
-  });
-  const counts = { rebuilt: 0, failed: 0, unavailable: 0 };
-  for (const { txn, write, result } of applied) {
-    const outcome = harness.state.sessions.outcomeOf(write) as storepb.TxnOutcome;
-    expect(outcome.failure).toEqual(result.outcome.ok ? undefined : result.outcome.error);
-    const response = result.outcome.ok ? runAtOnce(rebuildResponse(harness.state, txn, outcome)) : undefined;
-    if (response === undefined) counts[result.outcome.ok ? "unavailable" : "failed"]++;
-    else {
-      expect(TxnResponse.encode(response).join()).toBe(TxnResponse.encode(responseOf(result, "txn").message).join());
-      counts.rebuilt++;
-    }
-  }
-  expect(counts.failed).toBeGreaterThan(0);
-  expect(counts.rebuilt).toBeGreaterThan(Math.max(200, 10 * counts.unavailable));
-});
-
 test("after a compaction, only a response without reads is rebuilt", () => {
   const harness = withSession();
   const requests = [put, { success: [{ requestPut: { key: key("a"), prevKv: true } }] }];
@@ -147,23 +124,8 @@ test("after a compaction, only a response without reads is rebuilt", () => {
   harness.apply({ compaction: { revision: harness.put("b").revision } });
   const rebuild = (i: number) => {
     const txn = TxnRequest.decode(TxnRequest.encode(must(requests[i], "it exists")));
-    return runAtOnce(
-      rebuildResponse(harness.state, txn, harness.state.sessions.outcomeOf(writeOf(i + 1)) as storepb.TxnOutcome),
-    );
+    const outcome = harness.state.sessions.outcomeOf(writeOf(i + 1)) as storepb.TxnOutcome;
+    return rebuildResponse(txn, outcome, harness.state.compactedRevision)?.message;
   };
   expect([rebuild(0)?.succeeded, rebuild(1)]).toEqual([true, undefined]);
 });
-
-function transactionOf(prng: Prng, depth: number): Init<etcdserverpb.TxnRequest> {
-  const anyKey = () => key(prng.pick(["a", "b", "c", "d", "e", "f"]));
-  const range = () => ({ key: anyKey(), rangeEnd: prng.pick([key(""), key(""), anyKey(), key("\0")]) });
-  const operation = (): Init<etcdserverpb.RequestOp> => {
-    const kind = prng.below(depth < 2 ? 8 : 7);
-    if (kind < 3) return { requestPut: { key: anyKey(), value: utf8(`${prng.below(99)}`), prevKv: prng.chance(0.7) } };
-    if (kind < 5) return { requestDeleteRange: { ...range(), prevKv: prng.chance(0.7) } };
-    if (kind < 7) return { requestRange: { ...range(), limit: prng.below(3), revision: prng.chance(0.1) ? 3 : 0 } };
-    return { requestTxn: transactionOf(prng, depth + 1) };
-  };
-  const branch = () => Array.from({ length: prng.below(5) }, operation);
-  return { compare: [{ key: anyKey(), version: 0 }], success: branch(), failure: branch() };
-}

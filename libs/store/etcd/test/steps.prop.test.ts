@@ -26,7 +26,7 @@ const entriesPerSeed = 70;
 const leaseIds = [1n, 2n, 3n];
 const everything = { key: key("\0"), rangeEnd: key("\0") };
 
-const cases = ["pause", "crash", "undone", "dump", "large", "foreseen", "omitted"] as const;
+const cases = ["pause", "crash", "undone", "dump", "large", "foreseen"] as const;
 const reached = new Map<string, number>();
 const reach = (name: (typeof cases)[number]): void => void reached.set(name, (reached.get(name) ?? 0) + 1);
 
@@ -122,8 +122,7 @@ class Twins {
 
   #compareResults(result: ApplyResult, expected: ApplyResult): void {
     const { outcome, record } = result;
-    if (outcome.ok && outcome.value.op === "deleteRange" && outcome.value.omitsPrevKvs === true) reach("omitted");
-    else deepEqual(outcome, expected.outcome);
+    deepEqual(outcome, expected.outcome);
     deepEqual(record, expected.record);
     this.#compareLeaseKeys(this.#stepped);
     const large = record && this.#stepped.openRevision(record.revision);

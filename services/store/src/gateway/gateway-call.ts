@@ -7,12 +7,14 @@ import {
   type RpcMetadata,
   rpcStatus,
 } from "@keelson/ports";
+import { gatewayAnswerBytesMax } from "../limits.ts";
 
 export class GatewayCall implements RpcCallContext {
   readonly metadata: RpcMetadata;
   readonly peer: string;
   /** Always undefined: as in etcd, a client certificate does not authenticate a gateway request. */
   readonly peerCommonName = undefined;
+  readonly bufferedBytesMax = gatewayAnswerBytesMax;
   #cancelled = false;
   #closed = false;
   readonly #onCancel: (() => void)[] = [];

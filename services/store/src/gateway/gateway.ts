@@ -1,7 +1,7 @@
 // etcd's JSON gateway: POST /v3/... with an RPC's request as JSON. A stream has one line per message, `{"result": ...}`
 // or a final `{"error": ...}`. Calls go through the same guarded handlers as gRPC, with the token from the
 // Authorization header. As in etcd, a client certificate does not identify the user here.
-import { strictText, utf8 } from "@keelson/base";
+import { emptyBytes, strictText, utf8 } from "@keelson/base";
 import {
   type HttpHandler,
   type HttpRequest,
@@ -64,7 +64,7 @@ export function createGateway(options: GatewayOptions) {
         response.end(utf8(text as string));
         return;
       }
-      const answer = new ResponseWriter(response, headers);
+      const answer = new ResponseWriter(response, headers, { collectsLines: response !== httpResponse });
       const call = new GatewayCall(request, response);
       try {
         if (codec.registration.kind === "unary")
@@ -83,11 +83,18 @@ type UnaryEnds = Ends & { readonly pause: () => Promise<void> };
 
 /** Writes a call's response, as one body or as a stream of lines. */
 class ResponseWriter {
+  /** True on a WebSocket, which sends a line as one message. */
+  readonly collectsLines: boolean;
   readonly #response: HttpResponse;
   readonly #headers: Readonly<Record<string, string>>;
   #begun = false;
 
-  constructor(response: HttpResponse, headers: Readonly<Record<string, string>>) {
+  constructor(
+    response: HttpResponse,
+    headers: Readonly<Record<string, string>>,
+    { collectsLines }: { readonly collectsLines: boolean },
+  ) {
+    this.collectsLines = collectsLines;
     this.#response = response;
     this.#headers = headers;
   }
@@ -163,6 +170,7 @@ async function serveStream(codec: Codec, texts: AsyncGenerator<string>, { call, 
   }
   const sink = {
     send: (message: unknown) => answer.piece(`{"result":${messageToJson(codec.answers, codec.read(message))}}\n`),
+    sendPieces: (message: RpcPieces) => sendInPieces(codec, message, { call, answer }),
     drained: () => answer.drained(),
     flushHeaders: () => answer.begin(),
   };
@@ -170,18 +178,41 @@ async function serveStream(codec: Codec, texts: AsyncGenerator<string>, { call, 
   answer.end();
 }
 
-async function joined(pieces: RpcPieces): Promise<Uint8Array> {
-  if (pieces.byteLength > gatewayAnswerBytesMax) {
-    const text = `the response of ${pieces.byteLength} bytes is larger than the gateway's maximum; use a limit`;
-    throw new RpcError(rpcStatus.resourceExhausted, text);
+/**
+ * Sends one line of a stream. As in a watch's response, the first piece has all fields but the last, which is a list, and each
+ * further piece has only items of that list.
+ */
+async function sendInPieces(codec: Codec, message: RpcPieces, { call, answer }: Ends): Promise<void> {
+  if (answer.collectsLines) refuseIfTooLarge(message);
+  let pieces = 0;
+  for await (const piece of message.pieces) {
+    const text = messageToJson(codec.answers, codec.read(piece));
+    let line = `{"result":${text.slice(0, -"}".length)}`;
+    if (pieces > 0) line = `,${text.slice(pieces === 1 ? 1 : text.indexOf("[") + 1, -"]}".length)}`;
+    pieces++;
+    if (!answer.piece(line)) await answer.drained();
+    if (call.cancelled) return;
   }
-  const bytes = new Uint8Array(pieces.byteLength);
+  answer.piece(pieces > 1 ? "]}}\n" : "}}\n");
+}
+
+async function joined(message: RpcPieces): Promise<Uint8Array> {
+  refuseIfTooLarge(message);
+  // The first piece comes only when the member has memory for the whole.
+  let bytes: Uint8Array | undefined;
   let at = 0;
-  for await (const piece of pieces.pieces) {
+  for await (const piece of message.pieces) {
+    bytes ??= new Uint8Array(message.byteLength);
     bytes.set(piece, at);
     at += piece.length;
   }
-  return bytes;
+  return bytes ?? emptyBytes;
+}
+
+function refuseIfTooLarge({ byteLength }: RpcPieces): void {
+  if (byteLength <= gatewayAnswerBytesMax) return;
+  const text = `the response of ${byteLength} bytes is larger than the gateway's maximum; use a limit, or fragments`;
+  throw new RpcError(rpcStatus.resourceExhausted, text);
 }
 
 async function readText(request: HttpRequest, bytesMax: number): Promise<string> {

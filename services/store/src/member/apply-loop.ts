@@ -16,6 +16,8 @@ export type ApplyLoopOptions = {
   readonly turns: Pick<Turns, "next">;
   readonly clock: Clock;
   readonly metrics: Metrics;
+  /** The memory that is left for responses. */
+  readonly roomBytes?: () => number;
   /** After each batch, before anything else runs. */
   readonly onApplied: (results: readonly ApplyResult[]) => void;
   /** Gets the results of lease renewals that wait behind a large entry. Nothing has changed for them yet. */
@@ -51,7 +53,7 @@ export function createStoreStateMachine(options: ApplyLoopOptions): ReplicatedSt
     apply: (entries) => {
       if (storage.pressure === "critical") return;
       const since = clock.monoMs();
-      const results = state.applyStep(entries);
+      const results = state.applyStep(entries, options.roomBytes?.());
       if (results.length > 0) options.onApplied(results);
       const tookMs = clock.monoMs() - since;
       if (tookMs > slowApplyMs) slow.add(1);

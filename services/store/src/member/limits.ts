@@ -26,6 +26,12 @@ export const sharedAnswersBytesMax = 32 * 1024 * 1024;
 export const answerHeldBytesMax = 24 * 1024 * 1024;
 export const pieceBufferBytes = 4 * 1024 * 1024;
 
+/** The largest message of gRPC. */
+export const answerBytesMax = 0x7fff_ffff;
+
+/** How often a watch stream looks whether its congested connection takes more again. */
+export const congestionPollMs = 100;
+
 /** Encoded catch-up responses kept for watchers that are equally far behind. */
 export const catchUpCacheMax = 16;
 

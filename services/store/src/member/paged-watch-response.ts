@@ -15,6 +15,8 @@ export interface WatchSink {
   /** As `RpcSink.sendPieces`. */
   sendPieces?(response: RpcPieces): Promise<void>;
   drained(): Promise<void>;
+  /** As `RpcSink.isCongested`. */
+  isCongested?(): boolean;
   /** Ends the stream with an error. A response that has begun cannot be taken back in another way. */
   fail?(error: unknown): void;
 }

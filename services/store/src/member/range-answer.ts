@@ -5,10 +5,10 @@ import type { RangeAnswer } from "@keelson/etcd";
 import { wholeLengthOf } from "@keelson/mvcc";
 import { etcdserverpb } from "@keelson/wire";
 
-/** The tags of RangeResponse.kvs and DeleteRangeResponse.prev_kvs. */
-const tags = { kvs: 0x12, prevKvs: 0x1a } as const;
+/** The tags of RangeResponse.kvs, DeleteRangeResponse.prev_kvs and PutResponse.prev_kv. */
+const tags = { kvs: 0x12, prevKvs: 0x1a, prevKv: 0x12 } as const;
 /** The field of a response that holds key-values. */
-export type KvsField = keyof typeof tags;
+type KvsField = keyof typeof tags;
 /** The tag of the only field of a RangeStreamResponse. */
 const tagRangeResponse = 0x0a;
 

@@ -155,8 +155,9 @@ it("goes on in pieces when large values follow the small ones that it judged the
   const expected = encodeRangeResponse({ header: bench.header, ...whole.value });
   const callers = [new Caller("one"), new Caller("other")];
   const answers = await bench.settled(Promise.all(callers.map(async (caller) => bench.reader.read(range({}), caller))));
-  expect(bench.admission.answers.cost).toBe(callers.length * pieceBufferBytes);
+  expect(bench.admission.answers.cost).toBe(0); // nothing is held until a client reads
   for (const answer of answers) expect(Buffer.compare(await bench.settled(bytesOf(answer)), expected)).toBe(0);
+  expect(bench.admission.answers.cost).toBe(callers.length * pieceBufferBytes);
   for (const caller of callers) caller.close();
   expect(bench.admission.answers.cost).toBe(0);
 });

@@ -1,194 +1,121 @@
 // Serves KV.Range without blocking the event loop or using unbounded memory. A range that fits one slice is served at
 // once. A larger one waits for admission and is read slice by slice at a pinned revision, and identical requests at the
-// same revision share one read. A range that is too large to buffer is scanned twice: for its size, and then piece by
-// piece as the client consumes it.
-import { concatBytes, emptyBytes } from "@keelson/base";
-import type { PinnedRevision, RangeAnswer, StoreState } from "@keelson/etcd";
-import type { RangeSlice } from "@keelson/mvcc";
-import { type Clock, type RpcCallContext, RpcPieces } from "@keelson/ports";
+// same revision share one read. A range that is too large to buffer is sent in pieces (piecewise-answers.ts).
+import { concatBytes } from "@keelson/base";
+import type { RangeAnswer, StoreState } from "@keelson/etcd";
+import { type RpcCallContext, RpcPieces } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
-import type { Admission } from "./admission/admission.ts";
 import type { LaneTicket } from "./admission/fair-lane.ts";
 import { heldAnswerBytesMin, sliceBytesMax } from "./admission/limits.ts";
 import { RangeSizes } from "./admission/range-sizes.ts";
 import { answerHeldBytesMax, pieceBufferBytes } from "./limits.ts";
-import { encodeKvs, encodeRangeResponse, kvsBytes, type KvsField } from "./range-answer.ts";
-import { SharedAnswers } from "./shared-answers.ts";
-import { withReaderTimeout } from "./stalled-readers.ts";
-import { loopErrors, toRpcError, valueOf } from "./store-errors.ts";
+import { type Answer, iterate, PiecewiseAnswers, type PiecewiseOptions } from "./piecewise-answers.ts";
+import { encodeRangeResponse, kvsBytes } from "./range-answer.ts";
+import type { FlatPart } from "./response-parts.ts";
+import { type HeldAnswer, SharedAnswers } from "./shared-answers.ts";
+import { valueOf } from "./store-errors.ts";
 
 type Request = etcdserverpb.RangeRequest;
-type Answer = Uint8Array | RpcPieces;
 
-export type RangeReaderOptions = {
-  readonly state: Pick<StoreState, "range" | "firstSlice" | "pin" | "pinRetained">;
+export type RangeReaderOptions = PiecewiseOptions & {
+  readonly state: Pick<StoreState, "range" | "firstSlice" | "pin">;
   /** The encoded header of the current revision. It is the same object until the revision or term changes. */
   readonly header: () => Uint8Array;
-  readonly admission: Admission;
-  readonly clock: Clock;
 };
 
-/** A response of key-values, with what comes before and after them. */
-type Layout = {
-  readonly request: Request;
-  readonly pinned: PinnedRevision;
-  readonly field: KvsField;
-  readonly front: Uint8Array;
-  readonly back: (end: Pick<RangeSlice, "more" | "count">) => Uint8Array;
-};
-
-const { RangeRequest, RangeResponse } = etcdserverpb;
+const { RangeResponse } = etcdserverpb;
 const withReferences = { references: true };
 
 export class RangeReader {
   readonly #options: RangeReaderOptions;
   readonly #sizes = new RangeSizes();
   readonly #shared: SharedAnswers;
+  readonly #piecewise: PiecewiseAnswers;
 
   constructor(options: RangeReaderOptions) {
     this.#options = options;
     this.#shared = new SharedAnswers(options.admission.answers);
+    this.#piecewise = new PiecewiseAnswers(options);
   }
 
   /** Serves a validated request from the applied state. Throws or rejects with an RpcError. */
   read(request: Request, context: RpcCallContext): Answer | Promise<Answer> {
-    const { state, header, admission } = this.#options;
+    const { state } = this.#options;
     if (request.rangeEnd.length === 0)
-      return encodeRangeResponse({ header: header(), ...valueOf(state.range(request)) });
+      return this.#small(request, context, valueOf(state.range(request, withReferences)));
     const known = this.#sizes.of(request);
     if (known !== undefined) return this.#large(request, context, known);
     const first = valueOf(state.firstSlice(request, withReferences));
     if (!first.isLast) return this.#large(request, context, estimate(request, first));
-    const response = encodeRangeResponse({ header: header(), ...first });
-    if (response.length >= heldAnswerBytesMin) {
-      // The response is already read, so it is only accounted for, until the client has received it.
-      this.#sizes.note(request, response.length);
-      admission.holdUntilClosed(admission.answers.force(context.peer, response.length), context);
-    }
-    return response;
+    if (kvsBytes(first) >= heldAnswerBytesMin) this.#sizes.note(request, kvsBytes(first));
+    return this.#small(request, context, first);
   }
 
-  /**
-   * Completes the response to a delete that made `revision`, whose previous key-values were too many to hold. They are
-   * its range at the revision before. Call it in the turn in which the delete was applied, before any sweep.
-   */
-  async readDeleted(
-    { key, rangeEnd }: etcdserverpb.DeleteRangeRequest,
-    context: RpcCallContext,
-    { revision, front }: { readonly revision: number; readonly front: Uint8Array },
-  ): Promise<RpcPieces> {
-    const { state, admission } = this.#options;
-    const pinned = state.pinRetained(revision - 1);
-    const request = RangeRequest.decode(RangeRequest.encode({ key, rangeEnd }));
-    // The delete has taken effect, so its response is accounted for but never queued or refused.
-    const ticket = admission.answers.force(context.peer, pieceBufferBytes);
-    try {
-      return await this.#pieces({ request, pinned, field: "prevKvs", front, back: () => emptyBytes }, context, ticket);
-    } catch (error) {
-      admission.answers.leave(ticket);
-      throw error;
-    }
+  /** Encodes an answer of one slice, unless it must wait for memory. */
+  #small(request: Request, context: RpcCallContext, found: RangeAnswer): Answer | Promise<Answer> {
+    const { header, admission } = this.#options;
+    const bytes = kvsBytes(found);
+    if (!admission.hasRoom(context, bytes)) return this.#large(request, context, bytes);
+    admission.holdAnswer(context, bytes);
+    return encodeRangeResponse({ header: header(), ...found });
   }
 
   async #large(request: Request, context: RpcCallContext, cost: number): Promise<Answer> {
+    const answer =
+      (cost > answerHeldBytesMax ? undefined : await this.#buffered(request, context, cost)) ??
+      (await this.#pinned(request, (parts) => this.#piecewise.answer(parts, context)));
+    if (request.rangeEnd.length > 0) this.#sizes.note(request, answer.byteLength);
+    return answer;
+  }
+
+  /** The whole response, which identical requests share. Undefined if it turns out too large for the memory that is left. */
+  async #buffered(request: Request, context: RpcCallContext, cost: number): Promise<Answer | undefined> {
     const { admission, header } = this.#options;
-    const inPieces = cost > answerHeldBytesMax;
-    const ticket = await admission.enter(admission.answers, context, inPieces ? pieceBufferBytes : cost);
+    const ticket = await admission.enter(admission.answers, context, cost);
+    let held: HeldAnswer | undefined;
     try {
-      const held = inPieces ? undefined : await this.#shared.of(request, header(), () => this.#whole(request));
-      if (held === undefined) {
-        admission.answers.recost(ticket, pieceBufferBytes);
-        const answer = await this.#pieces(this.#layoutOf(request), context, ticket);
-        this.#sizes.note(request, answer.byteLength);
-        return answer;
-      }
-      this.#sizes.note(request, held.byteLength);
-      held.join(ticket);
-      admission.holdUntilClosed(ticket, context, () => held.leave(ticket));
-      return held.byteLength > sliceBytesMax
-        ? new RpcPieces(held.byteLength, iterate(held.parts))
-        : concatBytes(held.parts);
-    } catch (error) {
-      admission.answers.leave(ticket);
-      throw error;
-    }
-  }
-
-  /** Pins the request's revision. */
-  #layoutOf(request: Request): Layout {
-    const { state, header } = this.#options;
-    return {
-      request,
-      pinned: valueOf(state.pin(request.revision)),
-      field: "kvs",
-      front: RangeResponse.encode({ header: header() }),
-      back: ({ more, count }) => RangeResponse.encode({ more, count }),
-    };
-  }
-
-  /** The answer in encoded parts, read in slices. Undefined as soon as they are too many bytes to hold. */
-  async #whole(request: Request): Promise<Uint8Array[] | undefined> {
-    const layout = this.#layoutOf(request);
-    const parts: Uint8Array[] = [];
-    let size = 0;
-    try {
-      for await (const part of this.#parts(layout)) {
-        size += part.length;
-        if (size > answerHeldBytesMax) return undefined;
-        parts.push(part);
-      }
-      return parts;
+      // The lane does not count what clients have left unread for long, but that memory is still taken.
+      const isOverdrawn = admission.roomBytes < 0 && cost > pieceBufferBytes;
+      if (!isOverdrawn) held = await this.#shared.of(request, header(), () => this.#whole(request, ticket));
     } finally {
-      layout.pinned.release();
+      if (held === undefined) admission.answers.leave(ticket);
     }
+    if (held === undefined) return undefined;
+    const { parts, byteLength } = held;
+    held.join(ticket);
+    admission.holdUntilClosed(ticket, context, () => held.leave(ticket));
+    return byteLength > sliceBytesMax ? new RpcPieces(byteLength, iterate(parts)) : concatBytes(parts);
   }
 
-  /**
-   * Scans the range for its size, and again for its bytes as the client consumes them. The size of a sorted or filtered
-   * range is not known before, so the first scan keeps its bytes for as long as they are few.
-   */
-  async #pieces(layout: Layout, context: RpcCallContext, ticket: LaneTicket): Promise<RpcPieces> {
-    const { admission, clock } = this.#options;
-    const { pinned, front } = layout;
+  /** The answer in encoded parts. Undefined as soon as they are too many bytes, or far more than the ticket was given for. */
+  #whole(request: Request, ticket: LaneTicket): Promise<Uint8Array[] | undefined> {
+    const { admission } = this.#options;
+    const expectedBytesMax = 2 * ticket.cost + heldAnswerBytesMin;
+    return this.#pinned(request, async (parts) => {
+      const pieces: Uint8Array[] = [];
+      let size = 0;
+      for await (const piece of this.#piecewise.encode(parts)) {
+        size += piece.length;
+        const hasOutgrown = size > expectedBytesMax && size - ticket.cost > admission.roomBytes;
+        if (size > answerHeldBytesMax || hasOutgrown) return undefined;
+        if (size > ticket.cost) admission.answers.recost(ticket, size);
+        pieces.push(piece);
+      }
+      return pieces;
+    });
+  }
+
+  /** Runs `use` with the parts of the response, while its revision is pinned. */
+  async #pinned<T>(request: Request, use: (parts: readonly FlatPart[]) => T | Promise<T>): Promise<T> {
+    const { state, header } = this.#options;
+    const { revision, release } = valueOf(state.pin(request.revision));
     try {
-      let size = front.length;
-      let kept: Uint8Array[] | undefined = [front];
-      const measure = (slice: RangeSlice): void => {
-        size += kvsBytes(slice) + (slice.isLast ? layout.back(slice).length : 0);
-        if (size > pieceBufferBytes) kept = undefined;
-        kept?.push(...encodeSlice(slice, layout));
-      };
-      for await (const _ of this.#slices(layout, measure))
-        if (context.cancelled) throw toRpcError(loopErrors.callerGone);
-      admission.holdUntilClosed(ticket, context, pinned.release);
-      const parts = kept === undefined ? this.#parts(layout) : iterate(kept);
-      return new RpcPieces(size, withReaderTimeout(parts, clock, pinned.release));
-    } catch (error) {
-      pinned.release();
-      throw error;
+      const read = { operation: 0, field: "kvs", request, revision, without: [] } as const;
+      return await use([RangeResponse.encode({ header: header() }), read]);
+    } finally {
+      release();
     }
   }
-
-  async *#parts(layout: Layout): AsyncGenerator<Uint8Array> {
-    yield layout.front;
-    for await (const parts of this.#slices(layout, (slice) => encodeSlice(slice, layout))) yield* parts;
-  }
-
-  /** What `use` makes of each slice, in the turn in which it is read. */
-  async *#slices<T>({ request, pinned }: Layout, use: (slice: RangeSlice) => T): AsyncGenerator<T> {
-    const { turns } = this.#options.admission;
-    await turns.next();
-    for (const outcome of pinned.slices(request, withReferences)) {
-      const slice = valueOf(outcome);
-      yield use(slice);
-      if (slice.isLast) return;
-      await turns.next();
-    }
-  }
-}
-
-function encodeSlice(slice: RangeSlice, { field, back }: Layout): Uint8Array[] {
-  return [encodeKvs(slice, field), slice.isLast ? back(slice) : emptyBytes].filter(({ length }) => length > 0);
 }
 
 /** The size of the response, judged by its first slice; infinite if that has no key. */
@@ -197,8 +124,4 @@ function estimate(request: Request, first: RangeAnswer): number {
   if (first.kvs.length === 0) return Number.POSITIVE_INFINITY;
   const keys = request.limit > 0 ? Math.min(request.limit, first.count) : first.count;
   return Math.ceil((kvsBytes(first) / first.kvs.length) * keys);
-}
-
-async function* iterate(parts: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
-  yield* parts;
 }

@@ -9,7 +9,7 @@ import { heldAnswerBytesMin } from "./admission/limits.ts";
 import { sharedAnswersBytesMax } from "./limits.ts";
 
 /** A response and the requests that still hold it. */
-class HeldAnswer {
+export class HeldAnswer {
   readonly byteLength: number;
   readonly parts: readonly Uint8Array[];
   readonly #lane: FairLane;

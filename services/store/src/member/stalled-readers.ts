@@ -5,8 +5,13 @@ import { within } from "@keelson/process";
 import { readerStallMs } from "./limits.ts";
 
 /** Resolves when the client can take more data. Rejects with RpcError DEADLINE_EXCEEDED when it stalls for too long. */
-export async function taken(sink: { drained(): Promise<void> }, clock: Clock): Promise<void> {
-  await within(sink.drained(), clock, readerStallMs, readerStalled);
+export function taken(sink: { drained(): Promise<void> }, clock: Clock): Promise<void> {
+  return inTime(sink.drained(), clock);
+}
+
+/** The same limit for anything else that waits until the client has read. */
+export function inTime<T>(waiting: Promise<T>, clock: Clock): Promise<T> {
+  return within(waiting, clock, readerStallMs, readerStalled);
 }
 
 /** Passes the pieces through. If the next one is not requested in time, calls `release` and fails the next request. */

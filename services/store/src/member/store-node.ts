@@ -167,6 +167,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     metrics,
     storage,
     turns,
+    roomBytes: () => admission.roomBytes,
     onForeseen: (results) => proposer.applied(results),
     onApplied: (results) => {
       time.applied();

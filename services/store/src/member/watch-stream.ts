@@ -15,6 +15,7 @@ import {
   catchUpEventsMax,
   catchUpGraceMs,
   catchUpRevisionsMax,
+  congestionPollMs,
   fragmentHeadroomBytes,
   watchersPerStreamMax,
   watchResponseBytes,
@@ -75,7 +76,7 @@ export class WatchStream {
   }
 
   get blocked(): boolean {
-    return this.#blocked || this.#held !== undefined;
+    return this.#blocked || this.#held !== undefined || this.#sink.isCongested?.() === true;
   }
 
   get laggingCount(): number {
@@ -236,7 +237,8 @@ export class WatchStream {
   /** One step of one watcher per turn, so that neither other streams nor other watchers wait. */
   #pumpStep(): void {
     this.#pumping = false;
-    if (this.#closed || this.blocked) return; // unblocking starts it again
+    if (this.#closed || this.#blocked || this.#held !== undefined) return; // unblocking starts it again
+    if (this.#sink.isCongested?.() === true) return this.#pumpLater();
     const watcher = this.#lagging.values().next().value;
     if (watcher === undefined) return;
     this.#lagging.delete(watcher);
@@ -244,6 +246,12 @@ export class WatchStream {
     if (this.#lagging.size > 0) return this.#pump();
     this.#releaseHistory();
     this.answerProgress();
+  }
+
+  /** Nothing tells a stream that the others of its connection have been read. */
+  #pumpLater(): void {
+    this.#pumping = true;
+    this.#hub.options.clock.after(congestionPollMs, () => this.#pumpStep());
   }
 
   /** Sends the next piece of history. Returns whether the watcher still lags. */

@@ -16,6 +16,10 @@ const { RevisionsResponse, ScannedRevision, ScanResponse, StoredRevision } = sto
 
 /** Revisions in one answer; a revision holds at most what one transaction may write. */
 const revisionsMax = 64;
+/** The values in one answer with several revisions, whatever the caller allows. */
+const revisionsBytesMax = 16 * 1024 * 1024;
+/** What an answer counts in the member's memory budget. */
+const usualAnswerBytes = 2 * 1024 * 1024;
 /** What one range reads, so that it delays other requests by only a few milliseconds. */
 const rangeKeysMax = 512;
 const rangeBytesMax = 1024 * 1024;
@@ -32,8 +36,9 @@ type FirstPage = { readonly opened: PagedRevision; readonly events: readonly mvc
 
 export function historyService(node: StoreNode): RpcRegistration[] {
   const { state, archive, barrier } = node;
-  const read = async <T>(answer: () => Promise<T>, neededRevision = Infinity): Promise<T> => {
+  const read = async <T>(context: RpcCallContext, answer: () => Promise<T>, neededRevision = Infinity): Promise<T> => {
     if (state.revision < neededRevision) await barrier.wait();
+    await node.admission.awaitRoom(context, usualAnswerBytes);
     try {
       return await answer();
     } catch (error) {
@@ -51,10 +56,10 @@ export function historyService(node: StoreNode): RpcRegistration[] {
       const needed = request.asOf > 0 ? Math.max(request.asOf, ...request.revisions) : Infinity;
       const call = callOf(request, context);
       const starts = request.revisions.map((revision) => revision - 1);
-      return read(() => reading(call, starts, (reader) => storedRevisions(call, reader, request)), needed);
+      return read(context, () => reading(call, starts, (reader) => storedRevisions(call, reader, request)), needed);
     }),
-    unary(storepb.History.Scan, (request, context) => read(() => scan(callOf(request, context), request))),
-    unary(storepb.History.Range, (request) => read(() => pastRange(node, request))),
+    unary(storepb.History.Scan, (request, context) => read(context, () => scan(callOf(request, context), request))),
+    unary(storepb.History.Range, (request, context) => read(context, () => pastRange(node, request))),
     unary(storepb.History.Status, async () => ({
       ...(archive === undefined ? { archivedFrom: Math.max(state.compactedRevision, 0) } : archiveStatus(archive)),
       lineageId: state.lineage.id,
@@ -86,7 +91,7 @@ async function reading<T>(
   }
 }
 
-/** A revision of several pages gets a response of its own, unless the caller has asked for several and set no limit. */
+/** A revision of several pages gets a response of its own. A caller that sets no limit gets all that it asks for, or an error. */
 async function storedRevisions(
   call: Call,
   reader: RevisionReader,
@@ -94,19 +99,20 @@ async function storedRevisions(
 ): Promise<storepb.RevisionsResponse | RpcPieces> {
   const requested = request.revisions;
   const maySplit = request.bytesMax > 0 || requested.length === 1;
-  const firstPage = { first: 0, bytesMax: maySplit ? call.state.stepSize.bytes : Infinity };
+  const firstPage = { first: 0, bytesMax: maySplit ? call.state.stepSize.bytes : revisionsBytesMax };
   const readFirstPage = async (revision: number): Promise<FirstPage | undefined> => {
     if (revision <= readableFrom(call, revision - 1)) return undefined;
     const opened = await reader.open({ after: revision - 1, last: revision });
     return opened && { opened, events: await masked(call, await opened.page(firstPage)) };
   };
   const revisions: storepb.StoredRevision[] = [];
-  let bytesLeft = request.bytesMax > 0 ? request.bytesMax : Infinity;
+  let bytesLeft = Math.min(request.bytesMax > 0 ? request.bytesMax : Infinity, revisionsBytesMax);
   let remaining = requested.length;
   for (let next = 0; next < requested.length && bytesLeft > 0; next += readsAtOnceMax) {
     for (const read of await Promise.all(requested.slice(next, next + readsAtOnceMax).map(readFirstPage))) {
       if (bytesLeft <= 0) break;
       if (read !== undefined && read.events.length < read.opened.eventCount) {
+        if (!maySplit) throw tooLarge();
         if (remaining < requested.length) return { revisions, remaining };
         const rest = RevisionsResponse.encode({ remaining: remaining - 1 });
         return answerInPages(call.node, call.context, { reader, fields: () => storedFields(call, read.opened), rest });
@@ -117,7 +123,15 @@ async function storedRevisions(
       revisions.push({ revision: read.opened.revision, cause: read.opened.cause, events: read.events });
     }
   }
+  if (!maySplit && remaining > 0) throw tooLarge();
   return { revisions, remaining };
+}
+
+function tooLarge(): RpcError {
+  return new RpcError(
+    rpcStatus.resourceExhausted,
+    `the revisions have more than ${revisionsBytesMax} bytes; set bytes_max`,
+  );
 }
 
 async function* storedFields(sources: Sources, opened: PagedRevision): AsyncGenerator<Uint8Array> {

@@ -1,4 +1,5 @@
 // etcdserverpb.KV: reads from local state behind the read barrier, writes through the log.
+import { must } from "@keelson/base";
 import {
   checkDeleteRange,
   checkPut,
@@ -8,11 +9,16 @@ import {
   etcdErrors,
   isReadOnlyTxn,
   isSerializableTxn,
+  type Outcome,
+  type PartialResponse,
 } from "@keelson/etcd";
 import { streaming, unary, type RpcCallContext, type RpcRegistration, type RpcSink } from "@keelson/ports";
+import { type Answer, PiecewiseAnswers } from "../member/piecewise-answers.ts";
 import { encodeRangeStreamResponse } from "../member/range-answer.ts";
 import { RangeReader } from "../member/range-reader.ts";
-import { rangeStreamFirstKeys } from "../member/limits.ts";
+import { deleteParts, putParts, type ResponsePart, txnParts } from "../member/response-parts.ts";
+import { pieceBufferBytes, rangeStreamFirstKeys } from "../member/limits.ts";
+import type { LaneTicket } from "../member/admission/fair-lane.ts";
 import { sliceBytesMax, sliceKeysMax } from "../member/admission/limits.ts";
 import type { StoreNode } from "../member/store-node.ts";
 import { taken } from "../member/stalled-readers.ts";
@@ -20,13 +26,14 @@ import { loopErrors, toRpcError } from "../member/store-errors.ts";
 import { isDiskFull } from "@keelson/replication";
 import { etcdserverpb } from "@keelson/wire";
 import { writeMethod } from "./client-write.ts";
-import { messageOf, refuse, responseOf, valueOf } from "./outcome.ts";
+import { appliedResponse, messageOf, refuse, valueOf } from "./outcome.ts";
 
-const { KV, CompactionResponse, DeleteRangeResponse, PutResponse, TxnResponse } = etcdserverpb;
+const { KV, CompactionResponse } = etcdserverpb;
 
 export function kvService(node: StoreNode): RpcRegistration[] {
   const { state, admission } = node;
   const reader = new RangeReader({ state, admission, clock: node.options.clock, header: () => node.headers.at() });
+  const answers = new PiecewiseAnswers({ state, admission, clock: node.options.clock });
   return [
     unary(KV.Range, async (request, context) => {
       refuse(checkRange(request));
@@ -37,28 +44,26 @@ export function kvService(node: StoreNode): RpcRegistration[] {
     streaming(KV.RangeStream, async (requests, sink, context) => {
       for await (const request of requests) await streamRange(node, request, { sink, context });
     }),
-    writeMethod(node, { method: KV.Put, spanName: "store.put" }, async (request, { actor, cause, traced }) => {
+    writeMethod(node, { method: KV.Put, spanName: "store.put" }, async (request, { context, actor, cause, traced }) => {
       refuse(checkPut(request));
       const result = await traced(node.proposeGrowth({ put: request, cause, actor }));
-      const { prevKv } = messageOf("put", result);
-      return PutResponse.encode({ header: node.headers.at(result.revision), prevKv });
+      const parts = putParts(appliedResponse("put", result), node.headers.at(result.revision));
+      return answers.answerWrite(parts, context, result.revision);
     }),
     writeMethod(node, { method: KV.DeleteRange, spanName: "store.delete" }, async (request, write) => {
       const { context, actor, cause, traced } = write;
       refuse(checkDeleteRange(request));
       const result = await traced(node.proposer.propose({ deleteRange: request, cause, actor }));
-      const { outcome, revision } = result;
-      const front = DeleteRangeResponse.encode(responseOf(node, "deleteRange", result));
-      const isIncomplete = outcome.ok && outcome.value.op === "deleteRange" && outcome.value.omitsPrevKvs === true;
-      return isIncomplete ? reader.readDeleted(request, context, { revision, front }) : front;
+      const parts = deleteParts(appliedResponse("deleteRange", result), node.headers.at(result.revision));
+      return answers.answerWrite(parts, context, result.revision);
     }),
     writeMethod(node, { method: KV.Txn, spanName: "store.txn" }, async (request, { context, actor, cause, traced }) => {
       refuse(checkTxn(request, node.options));
-      if (isReadOnlyTxn(request)) return readTxn(node, request, context);
+      if (isReadOnlyTxn(request)) return readTxn(node, request, context, (parts) => answers.answer(parts, context));
       const proposal = { txn: request, cause, actor };
       const result = await traced(txnGrows(request) ? node.proposeGrowth(proposal) : node.proposer.propose(proposal));
-      const { succeeded, responses } = messageOf("txn", result);
-      return TxnResponse.encode({ header: node.headers.at(result.revision), succeeded, responses });
+      const parts = txnParts(appliedResponse("txn", result), node.headers.at(result.revision));
+      return answers.answerWrite(parts, context, result.revision);
     }),
     unary(KV.Compact, async (request) => {
       const result = await node.proposer.propose({ compaction: request });
@@ -75,20 +80,41 @@ export function kvService(node: StoreNode): RpcRegistration[] {
   ];
 }
 
-/** The encoded response to a transaction without writes. */
+/** Runs a transaction without writes. `answer` gets its response in the turn in which the last step ends. */
 export async function readTxn(
   node: StoreNode,
   request: etcdserverpb.TxnRequest,
   context: RpcCallContext,
-): Promise<Uint8Array> {
+  answer: (parts: readonly ResponsePart[]) => Answer | Promise<Answer>,
+): Promise<Answer> {
+  const { admission } = node;
   if (!isSerializableTxn(request)) await node.barrier.wait();
   const header = node.headers.at();
-  const steps = node.state.readTxnSteps(request);
-  let step = steps.next();
-  for (; step.done !== true; step = steps.next()) await node.admission.turns.next();
-  const message = valueOf(step.value);
-  refuseOutdated(node, context);
-  return TxnResponse.encode({ ...message, header });
+  const roomBytes = Math.max(0, Math.min(admission.roomBytes, pieceBufferBytes));
+  const steps = node.state.readTxnSteps(request, roomBytes);
+  const finish = (outcome: Outcome<PartialResponse<etcdserverpb.TxnResponse>>): Answer | Promise<Answer> => {
+    const response = valueOf(outcome);
+    refuseOutdated(node, context);
+    return answer(must(txnParts(response, header), "without writes, every read can be repeated"));
+  };
+  const first = steps.next();
+  if (first.done === true) return finish(first.value);
+  const release = admission.reserve(roomBytes);
+  let ticket: LaneTicket | undefined;
+  try {
+    ticket = await admission.enter(admission.scans, context, 1);
+    for (;;) {
+      await admission.turns.next();
+      if (context.cancelled) throw toRpcError(loopErrors.callerGone);
+      const step = steps.next();
+      // Not awaited: the answer may need a scan of its own, so this one must end first.
+      if (step.done === true) return finish(step.value);
+    }
+  } finally {
+    steps.return({ ok: false, error: loopErrors.callerGone });
+    if (ticket !== undefined) admission.scans.leave(ticket);
+    release();
+  }
 }
 
 /** Discards a read during which users or roles changed, because it may now be forbidden. */
@@ -124,8 +150,7 @@ async function streamRange(
   refuse(checkRangeStream(request));
   if (!request.serializable) await node.barrier.wait();
   const { admission } = node;
-  const ticket = await admission.enter(admission.answers, context, sliceBytesMax);
-  admission.holdUntilClosed(ticket, context);
+  await admission.awaitRoom(context, sliceBytesMax);
   refuseOutdated(node, context);
   const header = node.headers.at();
   const pinned = valueOf(node.state.pin(request.revision));

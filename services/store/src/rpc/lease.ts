@@ -1,6 +1,7 @@
 // etcdserverpb.Lease. Deadlines live in the replicated state; a keepalive is a write that is batched with others.
 import { checkLeaseGrant, prepareLeaseGrant, timeToLive } from "@keelson/etcd";
 import { streaming, unary, type RpcRegistration, type RpcSink } from "@keelson/ports";
+import type { LaneTicket } from "../member/admission/fair-lane.ts";
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb } from "@keelson/wire";
 import { writeMethod } from "./client-write.ts";
@@ -28,16 +29,25 @@ export function leaseService(node: StoreNode, stop: StopSignal): RpcRegistration
       return responseOf(node, "leaseRevoke", result);
     }),
     streaming(Lease.LeaseKeepAlive, (requests, sink) => stop.race(keepAlive(node, requests, sink))),
-    unary(Lease.LeaseTimeToLive, async (request) => {
-      await node.barrier.wait();
-      // A large entry that has begun since may have detached a part of the keys.
-      while (request.keys && node.state.isApplying) await node.barrier.wait();
-      const { leases } = node.state;
-      return LeaseTimeToLiveResponse.encode({
-        ...timeToLive(leases.get(request.ID), request.ID, node.clusterTimeMs()),
-        header: node.headers.at(),
-        keys: request.keys ? leases.keys(request.ID) : [],
-      });
+    unary(Lease.LeaseTimeToLive, async (request, context) => {
+      const { admission } = node;
+      for (let ticket: LaneTicket | undefined; ;) {
+        await node.barrier.wait();
+        // A large entry that has begun since may have detached a part of the keys.
+        if (request.keys && node.state.isApplying) continue;
+        const { leases } = node.state;
+        const response = LeaseTimeToLiveResponse.encode({
+          ...timeToLive(leases.get(request.ID), request.ID, node.clusterTimeMs()),
+          header: node.headers.at(),
+          keys: request.keys ? leases.keys(request.ID) : [],
+        });
+        if (ticket !== undefined) return response;
+        if (admission.hasRoom(context, response.length)) {
+          admission.holdAnswer(context, response.length);
+          return response;
+        }
+        ticket = await admission.awaitRoom(context, response.length);
+      }
     }),
     unary(Lease.LeaseLeases, async () => ({
       header: node.headers.at(),

@@ -12,17 +12,19 @@ export function refuse(error: EtcdError | undefined): void {
   if (error !== undefined) throw toRpcError(error);
 }
 
-type Message<Op extends ApplyResponse["op"]> = Extract<
-  ApplyResponse,
-  { readonly op: Op; readonly message: unknown }
->["message"];
+type Applied<Op extends ApplyResponse["op"]> = Extract<ApplyResponse, { readonly op: Op; readonly message: unknown }>;
 
-/** The response message of an applied `op`. */
-export function messageOf<Op extends ApplyResponse["op"]>(op: Op, result: ApplyResult): Message<Op> {
+/** The response of an applied `op`. */
+export function appliedResponse<Op extends ApplyResponse["op"]>(op: Op, result: ApplyResult): Applied<Op> {
   const response = valueOf(result.outcome);
   assert(response.op === op, "the result is that of the operation proposed", { op, result: response.op });
   if (!("message" in response)) return unreachable(response as never);
-  return response.message as Message<Op>;
+  return response as Applied<Op>;
+}
+
+/** Its message. That of a put, a delete or a transaction may lack what they have read. */
+export function messageOf<Op extends ApplyResponse["op"]>(op: Op, result: ApplyResult): Applied<Op>["message"] {
+  return appliedResponse(op, result).message;
 }
 
 /** That message, with the header of its revision. */

@@ -9,7 +9,7 @@ import { etcdserverpb, mvccpb } from "@keelson/wire";
 import { messageOf, valueOf } from "./outcome.ts";
 import { createLeaseId } from "./lease.ts";
 
-const { CompareResult, CompareTarget, SortOrder, SortTarget, TxnResponse } = etcdserverpb;
+const { CompareResult, CompareTarget, RangeRequest, SortOrder, SortTarget } = etcdserverpb;
 
 /** The TTL of a lease granted for one call, and its renewal interval. */
 const callLeaseSeconds = 60;
@@ -62,11 +62,20 @@ export function acquire(node: StoreNode, claimant: Claimant, context: RpcCallCon
 async function claim(node: StoreNode, { name, lease, value }: Claimant): Promise<Claim> {
   const key = concatBytes([claimRange(name).key, utf8(lease.toString(16))]);
   const success = [{ requestPut: { key, value, lease } }];
-  const failure = [{ requestRange: { key } }];
-  const result = await node.proposeGrowth({ txn: { compare: createdAt(key, 0), success, failure } });
-  const response = TxnResponse.decode(TxnResponse.encode(messageOf("txn", result)));
-  const existing = response.succeeded ? undefined : response.responses[0]?.responseRange?.kvs[0];
+  const result = await node.proposeGrowth({ txn: { compare: createdAt(key, 0), success } });
+  const existing = messageOf("txn", result).succeeded === true ? undefined : readAt(node, key, result.revision);
   return { key, lease, revision: existing?.createRevision ?? result.revision, seenAt: result.revision, existing };
+}
+
+/** Reads a key at the revision of a write that was applied in this turn, even if a later entry has compacted it. */
+function readAt({ state }: StoreNode, key: Uint8Array, revision: number): mvccpb.KeyValue | undefined {
+  const pinned = state.pinRetained(revision);
+  try {
+    const [kv] = valueOf(pinned.range(RangeRequest.decode(RangeRequest.encode({ key })))).kvs;
+    return kv && mvccpb.KeyValue.decode(kv);
+  } finally {
+    pinned.release();
+  }
 }
 
 /** The condition of a transaction that `key` was created at this revision. With 0, that it does not exist. */

@@ -1,10 +1,12 @@
 // keelson.store.v1.Sessions: transactions that a client may repeat at any member. The leader lets one attempt into the
 // log (duplicate-filter.ts in @keelson/etcd). The others are answered from the session table.
 import { emptyBytes, type Init } from "@keelson/base";
-import { checkTxn, encodeProposal, isReadOnlyTxn, rebuildResponse } from "@keelson/etcd";
+import { checkTxn, encodeProposal, isReadOnlyTxn, type PartialResponse, rebuildResponse } from "@keelson/etcd";
 import { type RpcCallContext, RpcError, type RpcRegistration, rpcStatus, unary } from "@keelson/ports";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { sessionOffersMax } from "../member/limits.ts";
+import { type Answer, PiecewiseAnswers } from "../member/piecewise-answers.ts";
+import { inSessionResponse, txnParts } from "../member/response-parts.ts";
 import { loopErrors, toRpcError } from "../member/store-errors.ts";
 import type { StoreNode } from "../member/store-node.ts";
 import { type ClientWrite, writeMethod } from "./client-write.ts";
@@ -14,9 +16,8 @@ import { refuse, valueOf } from "./outcome.ts";
 const { Sessions, WithheldReason } = storepb;
 const emptyTxn = etcdserverpb.TxnRequest.decode(emptyBytes);
 
-type Response = Init<storepb.SessionTxnResponse>;
+type Response = Init<storepb.SessionTxnResponse> | Answer;
 type SessionTxn = storepb.SessionTxnRequest;
-type Attempt = { readonly request: SessionTxn; readonly context: RpcCallContext };
 
 /** An absent transaction is an empty one, as everywhere in protobuf. */
 export function sessionTxnOf(request: SessionTxn): etcdserverpb.TxnRequest {
@@ -31,6 +32,15 @@ export function sessionsService(node: StoreNode): RpcRegistration[] {
     "keelson_store_duplicate_transactions_total",
     "Repeated transactions that this member answered with their first outcome.",
   );
+  const answers = new PiecewiseAnswers({ state: node.state, admission: node.admission, clock: node.options.clock });
+  const answerWrite = (
+    response: PartialResponse<etcdserverpb.TxnResponse>,
+    context: RpcCallContext,
+    revision: number,
+  ): Answer | Promise<Answer> => {
+    const parts = txnParts(response, node.headers.at(revision));
+    return answers.answerWrite(parts && inSessionResponse(parts), context, revision);
+  };
 
   const write = async (request: SessionTxn, { context, actor, cause, traced }: ClientWrite): Promise<Response> => {
     const txn = sessionTxnOf(request);
@@ -40,14 +50,14 @@ export function sessionsService(node: StoreNode): RpcRegistration[] {
     for (let offers = 0; offers < sessionOffersMax; offers++) {
       const result = await traced(txnGrows(txn) ? node.proposeGrowth({ offer }) : node.proposer.propose({ offer }));
       const applied = result.outcome.ok ? result.outcome.value : undefined;
-      if (applied?.op === "txn") {
-        const { succeeded, responses } = applied.message;
-        return { txn: { header: node.headers.at(result.revision), succeeded, responses } };
-      }
+      if (applied?.op === "txn") return answerWrite(applied, context, result.revision);
       const recorded = node.state.sessions.outcomeOf(sessionWrite);
       if (typeof recorded !== "string") {
         if (applied !== undefined) duplicates.add(1);
-        return recordedResponse(node, { request, context }, recorded);
+        if (recorded.failure !== undefined) return { failure: recorded.failure };
+        const rebuilt = rebuildResponse(txn, recorded, node.state.compactedRevision);
+        refuseOutdated(node, context);
+        return rebuilt === undefined ? { forgotten: true } : answerWrite(rebuilt, context, recorded.revision);
       }
       const withheld = valueOf(result.outcome);
       if (withheld.op !== "withheld") throw new RpcError(rpcStatus.unimplemented, "the leader has no client sessions");
@@ -76,22 +86,8 @@ export function sessionsService(node: StoreNode): RpcRegistration[] {
           rpcStatus.invalidArgument,
           "session and sequence must be below 2^53, and lowest_open at most sequence",
         );
-      if (isReadOnlyTxn(txn)) return { txn: await readTxn(node, txn, call.context) };
-      return write(request, call);
+      if (!isReadOnlyTxn(txn)) return write(request, call);
+      return readTxn(node, txn, call.context, (parts) => answers.answer(inSessionResponse(parts), call.context));
     }),
   ];
-}
-
-async function recordedResponse(
-  node: StoreNode,
-  { request, context }: Attempt,
-  outcome: storepb.TxnOutcome,
-): Promise<Response> {
-  if (outcome.failure !== undefined) return { failure: outcome.failure };
-  const steps = rebuildResponse(node.state, sessionTxnOf(request), outcome);
-  let step = steps.next();
-  for (; step.done !== true; step = steps.next()) await node.admission.turns.next();
-  refuseOutdated(node, context);
-  if (step.value === undefined) return { forgotten: true };
-  return { txn: { ...step.value, header: node.headers.at(outcome.revision) } };
 }

@@ -16,6 +16,7 @@ export function watchService(node: StoreNode, stop: StopSignal): RpcRegistration
       const stream = node.hub.open({
         send: (response) => sink.send(response),
         drained: () => sink.drained(),
+        isCongested: () => sink.isCongested?.() === true,
         fail: ended.reject,
         ...(sink.sendPieces !== undefined && { sendPieces: sink.sendPieces.bind(sink) }),
       });

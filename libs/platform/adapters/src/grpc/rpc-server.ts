@@ -26,6 +26,7 @@ import { Intake } from "./intake.ts";
 import { Inbox } from "./inbox.ts";
 import {
   callStepsPerRound,
+  connectionBufferBytesMax,
   partialRequestBytesMax,
   receiveHeadroomBytes,
   runningCallsMax,
@@ -323,6 +324,7 @@ async function runStream(
       send: (message: unknown) => call.send(encode(message)),
       sendPieces: (message: RpcPieces) => call.sendPieces(message),
       drained: () => call.drained(),
+      isCongested: () => call.stream.connectionQueuedBytes > connectionBufferBytesMax,
       flushHeaders: () => call.sendHead(),
     };
     await handler(inbox, sink, call);

@@ -7,7 +7,17 @@ import { Turns } from "@keelson/process";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { loopErrors, toRpcError } from "../store-errors.ts";
 import { FairLane, type LaneTicket } from "./fair-lane.ts";
-import { answerLane, answerOverdueMs, leaseLane, readLane, requestBaseBytes, walkLane, writeLane } from "./limits.ts";
+import {
+  answerLane,
+  answerOverdueMs,
+  heldAnswerBytesMin,
+  leaseLane,
+  readLane,
+  requestBaseBytes,
+  scanLane,
+  walkLane,
+  writeLane,
+} from "./limits.ts";
 import { baseCost, putCost, txnCost } from "./request-cost.ts";
 
 /** The lane and the cost function of one RPC. */
@@ -35,10 +45,13 @@ export class Admission {
   readonly reads = new FairLane(readLane);
   /** Large responses, until the transport has released them. */
   readonly answers = new FairLane(answerLane);
+  /** Reads of many steps, until their response is known. */
+  readonly scans = new FairLane(scanLane);
   /** Full scans: hashes and snapshots. */
   readonly walks = new FairLane(walkLane);
   readonly #clock: Clock;
   readonly #gates = new Map<string, Gate>();
+  #reservedBytes = 0;
 
   constructor({ clock, metrics }: AdmissionOptions) {
     this.#clock = clock;
@@ -88,6 +101,50 @@ export class Admission {
     });
   }
 
+  /** What is left of the one memory budget that all responses share. Negative while it is overdrawn. */
+  get roomBytes(): number {
+    const { limits, cost, overdueCost } = this.answers;
+    return limits.costMax - cost - overdueCost - this.#reservedBytes;
+  }
+
+  /** Whether a response of this size may be read without waiting for its turn. */
+  hasRoom({ peer }: RpcCallContext, bytes: number): boolean {
+    if (bytes < heldAnswerBytesMin) return true;
+    const { answers } = this;
+    return bytes <= this.roomBytes && answers.heldBy(peer) + bytes <= answers.limits.clientCostMax;
+  }
+
+  /** Accounts for a response that is already read, until the client has received it. */
+  holdAnswer(context: RpcCallContext, bytes: number): void {
+    if (bytes >= heldAnswerBytesMin) this.holdUntilClosed(this.answers.force(context.peer, bytes), context);
+  }
+
+  /** Waits until a response of about this size may be read, and accounts for it until the client has received it. */
+  async awaitRoom(context: RpcCallContext, bytes: number): Promise<LaneTicket> {
+    const ticket = await this.enter(this.answers, context, bytes);
+    this.holdUntilClosed(ticket, context);
+    return ticket;
+  }
+
+  /**
+   * Accounts for memory of a response that still waits for its turn, until the returned function is called. It takes no ticket,
+   * because the response would then wait for itself.
+   */
+  reserve(bytes: number): () => void {
+    this.#reservedBytes += bytes;
+    return () => void (this.#reservedBytes -= bytes);
+  }
+
+  /** Runs a read of many steps when it is the caller's turn. */
+  async scan<T>(context: RpcCallContext, read: () => Promise<T>): Promise<T> {
+    const ticket = await this.enter(this.scans, context, 1);
+    try {
+      return await read();
+    } finally {
+      this.scans.leave(ticket);
+    }
+  }
+
   /** Delays a read while the client has too many unread responses. */
   async beforeRead(context: RpcCallContext): Promise<void> {
     const { answers } = this;
@@ -96,11 +153,12 @@ export class Admission {
   }
 
   #register(metrics: Metrics): void {
-    const lanes = { write: this.writes, lease: this.leases, read: this.reads, answer: this.answers, walk: this.walks };
-    const gauge = (name: string, help: string, read: (lane: FairLane) => number): void => {
+    const { writes: write, leases: lease, reads: read, answers: answer, scans: scan, walks: walk } = this;
+    const lanes = { write, lease, read, answer, scan, walk };
+    const gauge = (name: string, help: string, figureOf: (lane: FairLane) => number): void => {
       const instrument = metrics.gauge(`keelson_store_admission_${name}`, help);
       metrics.onCollect(() => {
-        for (const [lane, state] of Object.entries(lanes)) instrument.set(read(state), { lane });
+        for (const [lane, state] of Object.entries(lanes)) instrument.set(figureOf(state), { lane });
       });
     };
     gauge("in_flight", "Requests in flight.", (lane) => lane.inFlight);

@@ -56,6 +56,7 @@ export class FairLane {
   #inFlight = 0;
   #cost = 0;
   #overdue = 0;
+  #overdueCost = 0;
   #queued = 0;
   #refused = 0;
 
@@ -83,6 +84,10 @@ export class FairLane {
   /** Tickets that count against their clients only. */
   get overdue(): number {
     return this.#overdue;
+  }
+
+  get overdueCost(): number {
+    return this.#overdueCost;
   }
 
   /** The cost that a client has in flight, including overdue tickets. */
@@ -128,7 +133,8 @@ export class FairLane {
   recost(ticket: LaneTicket, cost: number): void {
     const client = this.#client(ticket.client);
     client.held += cost - ticket.cost;
-    if (!ticket.overdue) this.#cost += cost - ticket.cost;
+    if (ticket.overdue) this.#overdueCost += cost - ticket.cost;
+    else this.#cost += cost - ticket.cost;
     ticket.cost = cost;
     this.#rejoin(client);
   }
@@ -138,6 +144,7 @@ export class FairLane {
     if (ticket.overdue) return;
     ticket.overdue = true;
     this.#overdue++;
+    this.#overdueCost += ticket.cost;
     this.#inFlight--;
     this.#cost -= ticket.cost;
     this.#pump();
@@ -147,8 +154,10 @@ export class FairLane {
     const client = this.#client(ticket.client);
     client.held -= ticket.cost;
     client.tickets--;
-    if (ticket.overdue) this.#overdue--;
-    else {
+    if (ticket.overdue) {
+      this.#overdue--;
+      this.#overdueCost -= ticket.cost;
+    } else {
       this.#inFlight--;
       this.#cost -= ticket.cost;
     }

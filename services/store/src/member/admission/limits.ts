@@ -32,6 +32,20 @@ export const answerLane: LaneLimits = {
   quantum: 1024 * 1024,
 };
 
+/**
+ * Reads of many steps, whose response is not yet known: a sorted one holds all its keys meanwhile. None waits for a client. There
+ * is a place in the queue for every request that the other lanes admit.
+ */
+export const scanLane: LaneLimits = {
+  inFlightMax: 8,
+  costMax: 8,
+  clientCostMax: 4,
+  queuedPerClientMax: 16_384,
+  queuedMax: 16_384,
+  queuedShared: 16_384,
+  quantum: 1,
+};
+
 /** Full scans: hashes and snapshots. */
 export const walkLane: LaneLimits = {
   inFlightMax: 8,
