@@ -1,0 +1,134 @@
+// Proves on three machines with real containers that two holders of one identity never interleave, at a witness outside the
+// cluster or on a shared volume, whatever happens to their machine, and that they do without the kernel's fence.
+//
+// KEELSON_FAULTS and KEELSON_TIMED_FAULTS set the numbers of faults, KEELSON_FAULT_KINDS (with commas) their kinds, and
+// KEELSON_SEED their moments. Each fault's times are printed, and appended as JSON to the file KEELSON_FAULT_LOG.
+import { appendFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { createPrng, must } from "@keelson/base";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { whyNoNetworkDisks } from "../fixtures/machines/network-disk.ts";
+import { FailoverLab, machines, nodeOfPod } from "./failover/failover-lab.ts";
+import { clockEnvironment, type FaultName, faults, type FaultSite } from "./failover/faults.ts";
+import { interleavedAmong } from "./failover/outside-witness.ts";
+import { identities } from "./failover/workloads.ts";
+import { eventually, onPath } from "./local-cluster.ts";
+import { whyNoMachine } from "./offline-machine.ts";
+
+const { env } = process;
+const seed = env["KEELSON_SEED"] ?? "1";
+const prng = createPrng(seed);
+const kinds = (env["KEELSON_FAULT_KINDS"]?.split(",") ?? Object.keys(faults)) as readonly FaultName[];
+const timedKinds = kinds.filter((kind) => kind === "power cut" || kind === "partition");
+const series = (names: readonly FaultName[], length: number) =>
+  Array.from({ length }, (_, index) => ({ index: index + 1, kind: must(names[index % names.length], "a kind") }));
+const timed = series(timedKinds, Number(env["KEELSON_TIMED_FAULTS"] ?? 4));
+const judged = series(kinds, Number(env["KEELSON_FAULTS"] ?? 33));
+const reason = whyNoMachine() ?? whyNoNetworkDisks() ?? (onPath("go") ? undefined : "needs go");
+const failoverLimitMs = 90_000;
+
+describe.skipIf(reason !== undefined)("fenced failover", { timeout: 300_000 }, () => {
+  let cluster: FailoverLab;
+  /** A machine that the last fault did not touch. */
+  let by: string = machines[0];
+
+  beforeAll(async () => {
+    cluster = new FailoverLab();
+    await cluster.start(judged.some(({ kind }) => kind.startsWith("clock")) ? clockEnvironment : {});
+  }, 900_000);
+  afterAll(() => cluster.close(), 120_000);
+
+  test.for(timed)("timed fault $index, $kind: every workload moves", async ({ kind }) => {
+    const site = await prepare();
+    const web = cluster.watchWeb(by);
+    await eventually("the watch", () => Promise.resolve(web.readyMs.has(site.machine)));
+    // The fault must not keep step with the periods of renewals and probes.
+    await sleep(prng.below(1_000));
+    const startedMs = Date.now();
+    const heal = await faults[kind].inject(site);
+    const isMoved = (): boolean => web.readyMs.has(by) && hasMoved(identities, startedMs);
+    await eventually("every workload to move", () => Promise.resolve(isMoved()), failoverLimitMs).finally(web.stop);
+    await recover(site, kind, heal);
+    report({ kind, isTimed: true, web: (web.readyMs.get(by) ?? 0) - startedMs, ...successionsSince(startedMs) });
+    await expectNoInterleaving();
+  });
+
+  test.for(judged)("fault $index, $kind: no two holders interleave", async ({ kind }) => {
+    const site = await prepare();
+    const startedMs = Date.now();
+    const heal = await faults[kind].inject(site);
+    // Most faults end just after the successor's first write. The others end while the control plane decides.
+    if (faults[kind].isLoss && prng.below(4) > 0) {
+      await eventually("a successor", () => Promise.resolve(hasMoved(["memory"], startedMs)), failoverLimitMs);
+      await sleep(prng.below(1_000));
+    } else await sleep(3_000 + prng.below(4_000));
+    await recover(site, kind, heal);
+    report({ kind, isTimed: false, ...successionsSince(startedMs) });
+    await expectNoInterleaving();
+  });
+
+  test("without the kernel's rules, the same check fails", async () => {
+    const site = await prepare();
+    const startedMs = Date.now();
+    await faults["frozen kubelet and partition"].inject(site);
+    await cluster.lab.run(site.machine, ["nft", "delete table inet keelson-fence"]);
+    await eventually("a successor", () => Promise.resolve(hasMoved(["memory"], startedMs)), failoverLimitMs);
+    await expect.poll(() => cluster.witness.interleaved("memory"), { timeout: 10_000 }).not.toEqual([]);
+  });
+
+  /** The fault is for the machine of the StatefulSet `memory`, and what runs there can go only to the next one. */
+  async function prepare(): Promise<FaultSite> {
+    const machine = nodeOfPod(await cluster.look(by), "memory-0");
+    const others = machines.filter((name) => name !== machine);
+    const next = must(machines[(machines.findIndex((name) => name === machine) + 1) % machines.length], "a machine");
+    await cluster.allowOnly([machine, next], by);
+    await cluster.settle(by);
+    by = next;
+    return { lab: cluster.lab, machine, others, prng };
+  }
+
+  /** Returns when the old pods have had every chance to write again. */
+  async function recover({ lab, machine }: FaultSite, kind: FaultName, heal: () => Promise<void>): Promise<void> {
+    await heal();
+    if (kind === "power cut") {
+      await lab.awaitProcesses(machine);
+      await cluster.disks.startPlugin(machine, by);
+    }
+    // The operator's standby must not come back to this machine, since the next fault needs it on the one after `by`.
+    await cluster.allowOnly(
+      machines.filter((name) => name !== machine),
+      by,
+    );
+    await cluster.settle(by);
+  }
+
+  async function expectNoInterleaving(): Promise<void> {
+    expect(identities.flatMap((identity) => cluster.witness.interleaved(identity))).toEqual([]);
+    const onVolume = await eventually("the shared volume", () => cluster.holdersOnVolume(by));
+    expect(interleavedAmong(onVolume)).toEqual([]);
+    expect(onVolume).toEqual(cluster.witness.tenures("disk").map(({ holder }) => holder));
+  }
+
+  function hasMoved(names: readonly string[], sinceMs: number): boolean {
+    return names.every((name) => cluster.witness.tenures(name).some(({ firstMs }) => firstMs > sinceMs));
+  }
+
+  /** By identity, the milliseconds until its successor's first write; as `…Gap`, those since its predecessor's last. */
+  function successionsSince(sinceMs: number): Readonly<Record<string, number>> {
+    const times = identities.flatMap((identity) => {
+      const tenures = cluster.witness.tenures(identity);
+      const index = tenures.findIndex(({ firstMs }) => firstMs > sinceMs);
+      const firstMs = tenures[index]?.firstMs;
+      if (firstMs === undefined) return [];
+      const gapMs = firstMs - (tenures[index - 1]?.lastMs ?? 0);
+      return [[identity, firstMs - sinceMs] as const, [`${identity}Gap`, gapMs] as const];
+    });
+    return Object.fromEntries(times);
+  }
+});
+
+function report(result: object): void {
+  const line = `${JSON.stringify({ seed, at: new Date().toISOString(), ...result })}\n`;
+  process.stdout.write(line);
+  if (env["KEELSON_FAULT_LOG"] !== undefined) appendFileSync(env["KEELSON_FAULT_LOG"], line);
+}
