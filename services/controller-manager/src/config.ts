@@ -1,5 +1,6 @@
 // Flags of keelson-controller-manager, with upstream's names and defaults where they have the same meaning. Upstream
 // flags that have no effect here are accepted with a warning.
+import { nodeProxyAddressOf, nodeProxyFlags } from "@keelson/avoided-nodes";
 import { leaderFlags, parseLeaderFlags, type LeaderConfig } from "@keelson/control";
 import type { AutoscalerOptions, DefaultFailover, LoadBalancerOptions, NodeIpamOptions } from "@keelson/controllers";
 import { type ComponentDescription, flagsHelp, type FlagSpec, flagTexts } from "@keelson/process";
@@ -16,6 +17,7 @@ const podEvictionTimeoutMs = 300_000;
 
 const spec = {
   ...leaderFlags("controller manager", "kube-controller-manager"),
+  ...nodeProxyFlags,
   controllers: {
     kind: "list",
     default: ["*"],
@@ -102,6 +104,7 @@ export type ControllerManagerConfig = LeaderConfig & {
   readonly disabledAddOns: readonly string[];
   /** Undefined if this process does not allocate pod CIDRs. */
   readonly nodeIpam: NodeIpamOptions | undefined;
+  readonly nodeProxyAddress?: string | undefined;
   readonly workers?: Workers;
 };
 
@@ -131,6 +134,7 @@ export function parseControllerManagerConfig(
     readAutoscalerFlags(values, problems);
     readNodeIpamFlags(values, problems);
     readLoadBalancerFlags(values, problems);
+    nodeProxyAddressOf(values, problems);
     for (const name of values["disabled-add-ons"].filter((one) => one !== "dns" && one !== "ingress"))
       problems.push(`--disabled-add-ons: "${name}" is neither dns nor ingress`);
     return problems;
@@ -139,6 +143,7 @@ export function parseControllerManagerConfig(
   const { values, warnings } = flags;
   const config: ControllerManagerConfig = {
     ...flags.config,
+    nodeProxyAddress: values["node-proxy-address"],
     controllers: chosen,
     nodes: {
       monitorGraceMs: values["node-monitor-grace-period"],

@@ -1,7 +1,9 @@
 // Entry point of keelson-controller-manager.
 import { createNodeCiphers } from "@keelson/adapters/ciphers";
+import { createNodeHttpClient } from "@keelson/adapters/http-client";
 import { createCertificateAuthority } from "@keelson/adapters/identity";
 import { createNodeSecrets, sha256Hex } from "@keelson/adapters/node";
+import { followLostNodes } from "@keelson/avoided-nodes";
 import { runLeader } from "@keelson/control/run-leader";
 import { LiveFiles, watchCertificates } from "@keelson/process";
 import { controllerManagerHelp, parseControllerManagerConfig } from "./config.ts";
@@ -25,8 +27,9 @@ await runLeader({
       }),
     );
     const { hmacSha256 } = createNodeCiphers();
+    const lostNodes = followLostNodes({ ...world, http: createNodeHttpClient() }, config.nodeProxyAddress);
     return createControllerManagerService(
-      { ...world, rootCa: () => root.current.ca, authorities, hmacSha256, sha256: sha256Hex },
+      { ...world, lostNodes, rootCa: () => root.current.ca, authorities, hmacSha256, sha256: sha256Hex },
       config,
     );
   },

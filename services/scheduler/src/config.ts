@@ -1,4 +1,5 @@
 // Flags of keelson-scheduler, with upstream's names where they have the same meaning.
+import { nodeProxyAddressOf, nodeProxyFlags } from "@keelson/avoided-nodes";
 import { leaderFlags, parseLeaderFlags, type LeaderConfig } from "@keelson/control";
 import { type ComponentDescription, flagsHelp, type FlagSpec, flagTexts, parseFlags } from "@keelson/process";
 import { deschedulingStrategies } from "@keelson/scheduling";
@@ -13,6 +14,7 @@ const spec = {
     help: "KubeSchedulerConfiguration file with profiles and extenders; flags take precedence over it",
   },
   ...leaderFlags("scheduler", "kube-scheduler"),
+  ...nodeProxyFlags,
   "scheduler-name": {
     kind: "string",
     default: "default-scheduler",
@@ -39,6 +41,7 @@ const spec = {
 } as const satisfies FlagSpec;
 
 export type SchedulerConfig = LeaderConfig & {
+  readonly nodeProxyAddress?: string | undefined;
   readonly schedulerName: string;
   readonly percentageOfNodesToScore: number;
   readonly seed: string;
@@ -87,11 +90,15 @@ export function parseSchedulerConfig(
   );
   if (!flags.ok) return flags;
   const { values } = flags;
+  const problems: string[] = [];
+  const nodeProxyAddress = nodeProxyAddressOf(values, problems);
+  if (problems.length > 0) return { ok: false, problems };
   const intervalMs = values["descheduler-interval"];
   const strategies = deschedulingStrategies.filter((name) => values["descheduler-strategies"].includes(name));
   const warnings = [...flags.warnings, ...(file?.warnings ?? [])];
   const config: SchedulerConfig = {
     ...flags.config,
+    nodeProxyAddress,
     schedulerName: values["scheduler-name"],
     percentageOfNodesToScore: values["percentage-of-nodes-to-score"],
     seed: values.seed,

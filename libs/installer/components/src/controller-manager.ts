@@ -18,6 +18,8 @@ export type ControllerManagerOptions = {
   readonly disabled?: readonly string[] | undefined;
   readonly hasCloudProvider?: boolean;
   readonly eventLog: EventLogAccess | undefined;
+  /** The metrics address of this machine's proxy, which knows the unreachable nodes. */
+  readonly nodeProxyAddress?: string | undefined;
 };
 
 export function controllerManagerSpec(instance: Instance, options: ControllerManagerOptions): ProcessSpec {
@@ -25,6 +27,7 @@ export function controllerManagerSpec(instance: Instance, options: ControllerMan
   const flags = {
     kubeconfig,
     "leader-elect": true,
+    "node-proxy-address": options.nodeProxyAddress,
     "root-ca-file": ca.certFile,
     "cluster-signing-cert-file": ca.certFile,
     "cluster-signing-key-file": ca.keyFile,

@@ -108,6 +108,15 @@ export class Election {
   readonly api = createMemoryApi(this.clock);
   readonly candidates: Candidate[] = [];
 
+  readonly #lost = new Set<string>();
+  readonly #lossListeners: (() => void)[] = [];
+
+  /** From now on, every candidate knows that this machine cannot be reached. */
+  reportLost(host: string): void {
+    this.#lost.add(host);
+    for (const listener of this.#lossListeners) listener();
+  }
+
   add(identity: string, lifelines?: Lifelines): Candidate {
     const machine = new Machine(this.clock, this.api);
     const scope = createScope(identity, {
@@ -116,8 +125,19 @@ export class Election {
         throw error;
       },
     });
+    const lostNodes = {
+      has: (name: string) => this.#lost.has(name),
+      onChange: (listener: () => void) => void this.#lossListeners.push(listener),
+    };
     const leadership = createLeadership(
-      { client: machine.client, clock: machine.clock, prng: createPrng(identity), logger: this.#logger, lifelines },
+      {
+        client: machine.client,
+        clock: machine.clock,
+        prng: createPrng(identity),
+        logger: this.#logger,
+        lifelines,
+        lostNodes,
+      },
       { namespace: "kube-system", name: "lock", identity, releaseOnCancel: true, ...defaultLeadershipTerms },
     );
     const terms: number[] = [];

@@ -35,6 +35,18 @@ export function followAvoidedNodes(world: FollowerWorld, proxyAddress: string | 
   return follower;
 }
 
+/** For a leader election: the nodes that other nodes miss too. */
+export function followLostNodes(
+  world: FollowerWorld,
+  proxyAddress: string | undefined,
+): Pick<Avoidance, "onChange"> & { has(name: string): boolean } {
+  const avoidance = followAvoidedNodes(world, proxyAddress);
+  return {
+    has: (name) => avoidance.nodes.confirmed().hasNode(name),
+    onChange: (listener) => avoidance.onChange(listener),
+  };
+}
+
 /** Reads the current report, or waits for the version after `after`. Throws an AppError if there is none. */
 export async function fetchReport(origin: HttpOrigin, after?: string): Promise<Report> {
   const target = after === undefined ? reportPath : `${reportPath}?after=${encodeURIComponent(after)}`;

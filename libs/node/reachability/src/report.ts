@@ -81,6 +81,10 @@ export class AvoidedNodes {
     return this.#names.size === 0;
   }
 
+  hasNode(name: string): boolean {
+    return this.#names.has(name);
+  }
+
   /** The endpoints on other nodes. If there are none, all stay in use: this node may be the one that is wrong. */
   without<Endpoint extends EndpointPlace>(endpoints: readonly Endpoint[]): readonly Endpoint[] {
     if (this.isEmpty) return endpoints;

@@ -48,10 +48,12 @@ export function controlLoops(input: MachineInput): readonly ProcessSpec[] {
   const { certificateFile, keyFile } = caFiles(files, "cluster");
   return [
     schedulerSpec(instanceOf(input, "scheduler", machinePorts.schedulerHealth), {
+      nodeProxyAddress: nodeProxyAddress(input.settings),
       kubeconfig: files.kubeconfig("scheduler"),
       eventLog: eventLogAccess(input, "scheduler"),
     }),
     controllerManagerSpec(instanceOf(input, "controller-manager", machinePorts.controllerManagerHealth), {
+      nodeProxyAddress: nodeProxyAddress(input.settings),
       kubeconfig: files.kubeconfig("controller-manager"),
       ca: { certFile: certificateFile, keyFile },
       joiningNodes: { podCidr: settings.cluster.podSubnet, serviceCidr: settings.cluster.serviceSubnet },

@@ -35,6 +35,15 @@ export type LeadershipWorld = {
   readonly logger: Logger;
   /** If undefined, a dead holder is detected only by lease expiry. */
   readonly lifelines?: Lifelines | undefined;
+  /** If undefined, a holder on a lost machine keeps a Lease that it has extended. */
+  readonly lostNodes?: LostNodes | undefined;
+};
+
+/** The nodes that neither this machine nor its witnesses can reach. */
+export type LostNodes = {
+  has(nodeName: string): boolean;
+  /** `listener` runs after each change. */
+  onChange(listener: () => void): void;
 };
 
 export function createLeadership(world: LeadershipWorld, options: LeadershipOptions): Leadership {
@@ -89,6 +98,7 @@ class LeaderElector implements Leadership {
       else this.#latency.is(0);
       this.#wakeUp?.();
     });
+    world.lostNodes?.onChange(() => this.#wakeUp?.());
     this.#key = objectKey(options.namespace, options.name);
   }
 
@@ -254,7 +264,15 @@ class LeaderElector implements Leadership {
     // A holder with high latency writes every renewal and its heartbeats are late; then only the Lease counts.
     if (beat !== undefined && statedMs >= heartbeatLeaseMs)
       untilMs = Math.min(untilMs, Math.max(beat.atMs, this.#seen.atMs) + Math.max(beat.patienceMs, extendedMs));
+    // An extension is for a holder that is slow. One whose machine is lost may have got it from an earlier fault.
+    if (this.#isHolderLost()) untilMs = Math.min(untilMs, this.#seen.atMs + own);
     return Math.max(this.#notBeforeMs, untilMs) - this.#world.clock.monoMs();
+  }
+
+  /** An identity begins with the host name, as upstream's does, and that is the usual name of a node. */
+  #isHolderLost(): boolean {
+    const [host = ""] = (this.holder ?? "").split("_");
+    return this.#world.lostNodes?.has(host.toLowerCase()) === true;
   }
 
   #durationMs(): number {

@@ -12,7 +12,7 @@ import type { ClientConfig } from "../client/kubeconfig.ts";
 import type { Informers } from "../informer/contract.ts";
 import { createInformers } from "../informer/informers.ts";
 import type { Lead, Leadership } from "./contract.ts";
-import { createLeadership } from "./leader-elector.ts";
+import { createLeadership, type LostNodes } from "./leader-elector.ts";
 import type { LeaderConfig } from "./leader-flags.ts";
 
 export type LeaderWorld = {
@@ -27,6 +27,7 @@ export type LeaderWorld = {
   readonly eventBus: EventBus | undefined;
   /** If undefined, a dead leader is detected only by lease expiry. */
   readonly lifelines?: Lifelines | undefined;
+  readonly lostNodes?: LostNodes | undefined;
   /** Unique per process. */
   readonly identity: string;
 };
@@ -79,7 +80,14 @@ export function createLeaderService(
         : (hooks) => createResourceFeed({ clock, entropy, scope, telemetry, bus, ...hooks }),
   });
   const leadership = createLeadership(
-    { client: electionClient, clock, prng: prng.fork("leadership"), logger, lifelines: world.lifelines },
+    {
+      client: electionClient,
+      clock,
+      prng: prng.fork("leadership"),
+      logger,
+      lifelines: world.lifelines,
+      lostNodes: world.lostNodes,
+    },
     { ...config.lease, identity: world.identity, releaseOnCancel: true },
   );
   const master = metrics.gauge("leader_election_master_status", "1 if this process is the leader, otherwise 0.");

@@ -39,6 +39,20 @@ test("a Lease is as short as configured while answers are fast, and outlasts slo
   expect([0, 60_000].map((answerMs) => effectiveLeaseMs(patient, answerMs))).toEqual([60_000, 60_000]);
 });
 
+test("a leader that has extended its Lease loses it after the usual time once its machine is known to be lost", async () => {
+  const [election, leader] = await three();
+  leader.machine.answerMs = () => 1_300;
+  await election.clock.advance(60_000);
+  const lease = await leaseOf(election);
+  expect(lease?.leaseDurationSeconds).toBeGreaterThanOrEqual(8);
+  leader.machine.isCutOff = true;
+  await election.clock.advance(defaultLeadershipTerms.leaseDurationMs + 700);
+  expect(election.terms).toBe(1);
+  election.reportLost(lease?.holderIdentity ?? "");
+  await election.clock.advance(100);
+  expect(election.terms).toBe(2);
+});
+
 test("a leader stays while the API server takes seconds for every answer, and the Lease shrinks again", async () => {
   const [election, leader] = await three();
   for (const { machine } of election.candidates) machine.answerMs = () => 1_300;
