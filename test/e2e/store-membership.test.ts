@@ -108,14 +108,12 @@ describe("membership of real processes", () => {
 
     const lost = leader === 3 ? 4 : 3;
     await store.kill(lost);
+    const lostId = await idOf(lost);
+    store.expectRepairs();
     store.loseDisk(lost);
     store.spawn(lost, { join: joined });
-    expect(await store.ended(lost)).toBe(1); // it must not come back under its old identity
-    expect(store.logOf(lost)).toContain("its data are lost");
-    const ID = await idOf(lost);
-    joined.splice(joined.indexOf(lost), 1);
-    await retried(() => store.channel(1).unary(Cluster.MemberRemove, { ID }));
-    await grow(lost);
+    await store.ready();
+    expect(await idOf(lost)).not.toBe(lostId);
     expect(new Set(await hashes(joined)).size).toBe(1);
 
     await remove(await store.leader()); // the leader hands over before it goes

@@ -1,6 +1,6 @@
 // Three real store members on loopback ports, for tests that kill, restart and talk to them.
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type RpcChannel, RpcError } from "@keelson/ports";
@@ -72,14 +72,9 @@ export class StoreProcesses {
     rmSync(this.#processes.dataDir(member), { recursive: true, force: true });
   }
 
-  /** Changes one byte of a member's log that was durable long ago. */
-  rot(member: number): void {
-    const directory = join(this.#processes.dataDir(member), "wal");
-    const segment = readdirSync(directory).find((name) => name.endsWith(".wal"));
-    const path = join(directory, segment ?? "?");
-    const bytes = readFileSync(path);
-    bytes[300] = (bytes[300] ?? 0) ^ 0x10;
-    writeFileSync(path, bytes);
+  /** Call it before files are damaged on purpose. Otherwise a repair fails the test. */
+  expectRepairs(): void {
+    this.#processes.expectRepairs();
   }
 
   /** Resolves with the exit code once the member's process has ended by itself. */

@@ -63,6 +63,7 @@ export class StoreMembers<Id extends number | string = number> {
   readonly #children = new Map<Id, ChildProcess>();
   readonly #started = new Set<Id>();
   readonly #channels = new Map<Id, RpcChannel>();
+  #expectsRepairs = false;
 
   constructor(options: StoreMembersOptions<Id>) {
     this.#options = options;
@@ -109,10 +110,21 @@ export class StoreMembers<Id extends number | string = number> {
     return child.exitCode;
   }
 
-  /** Closes the channels and ends all members. Their files stay. */
+  /** Call it before files are damaged on purpose. */
+  expectRepairs(): void {
+    this.#expectsRepairs = true;
+  }
+
+  /** Closes the channels and ends all members. Their files stay. Rejects after an unexpected repair, which hides a bug. */
   async stop(signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
     this.closeChannels();
     await Promise.all([...this.#children.keys()].map((member) => this.end(member, signal)));
+    if (this.#expectsRepairs) return;
+    const repairs = [...this.#children.keys()].flatMap(
+      (member) => /^.*repairing this member.*$/m.exec(this.log(member)) ?? [],
+    );
+    if (repairs.length > 0)
+      throw new Error(`a member repaired itself, although nothing was damaged:\n${repairs.join("\n")}`);
   }
 
   dataDir(member: Id): string {

@@ -24,6 +24,8 @@ export type Endpoints = (method: string, target: string) => Promise<PlainHttpAns
 export function createEndpoints(options: {
   readonly node: () => StoreNode | undefined;
   readonly serving: () => boolean;
+  /** What the member does until then. */
+  readonly activity?: () => string;
   readonly metrics: Metrics;
 }): Endpoints {
   const counters = healthMetrics(options.metrics);
@@ -41,7 +43,7 @@ export function createEndpoints(options: {
     const node = options.node();
     const forClients = path === "/health" || path.startsWith("/readyz");
     if (node === undefined || (forClients && !options.serving()))
-      return { status: 503, headers: plain, body: "starting\n" };
+      return { status: 503, headers: plain, body: `${options.activity?.() ?? "starting"}\n` };
     const query = rest.split("&");
     if (path === "/version") return version();
     if (path === "/health") return health(node, query, counters);

@@ -125,7 +125,7 @@ describe("the identity of a member", () => {
   });
 
   test("is not taken from one who has run before, nor while the members are changing", async () => {
-    const met = [{ id: 3_000n, incarnation: 5n }];
+    const met = [{ id: 3_000n, incarnation: 5n, mountPoints: [] }];
     const known = claimIdentity(createMemoryDisk(), config("existing"), async () => described({ met }));
     await expect(known).rejects.toThrow("its data are lost");
     const busy = claimIdentity(createMemoryDisk(), config("existing"), async () => described({}, true));

@@ -1,7 +1,7 @@
 // This member's identity. The flags determine it at the first start, and the data directory afterwards.
 import { AppError } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
-import type { ClusterDescription } from "@keelson/replication";
+import { type ClusterDescription, hasWrongChecksum } from "@keelson/replication";
 import {
   firstIdentity,
   identityFile,
@@ -19,7 +19,7 @@ type DescribeCluster = (peerUrl: string) => Promise<ClusterDescription>;
 
 /**
  * Reads or writes the directory's identity. Throws AppError `store.foreign-data` when the directory is another member's,
- * `store.cannot-join` when the cluster to join does not know this member, and `store.not-alone` when
+ * `store.identity-damaged` or `store.identity-missing`, `store.cannot-join` when the cluster to join does not know this member, and `store.not-alone` when
  * `--force-new-cluster` finds another member still running.
  */
 export async function claimIdentity(
@@ -51,7 +51,8 @@ export async function claimIdentity(
           `${here} belongs to cluster ${hex(stored.clusterId)}; the flags describe cluster ${hex(wanted.clusterId)}`,
         );
       // Name and URLs are those of another member of this cluster, so the wrong volume is mounted.
-      if (isSameCluster && stored.memberId !== wanted.memberId && (stored.name !== config.name || !hasLog))
+      const hasNoHistory = !hasLog && stored.initialMembers === undefined;
+      if (isSameCluster && stored.memberId !== wanted.memberId && (stored.name !== config.name || hasNoHistory))
         throw foreign(
           `${here} belongs to member ${hex(stored.memberId)}; the flags describe member ${hex(wanted.memberId)}`,
         );
@@ -95,12 +96,20 @@ async function requireLogInWalDir(disk: Disk, { dataDir, walDir }: StoreConfig):
   );
 }
 
+/** True if a member has never stored anything here, or has lost all of it. */
+export async function isEmptyDirectory(disk: Disk, config: StoreConfig): Promise<boolean> {
+  return !(await disk.exists(`${config.dataDir}/${identityFile}`)) && !(await hasData(disk, config));
+}
+
+async function hasData(disk: Disk, { dataDir, walDir }: StoreConfig): Promise<boolean> {
+  return (await holds(disk, `${dataDir}/data`, ".mdb")) || (await holds(disk, walDir, ".wal"));
+}
+
 /** A start writes the identity first and a restore writes it last, so data without one is incomplete. */
-async function requireEmpty(disk: Disk, { dataDir, walDir }: StoreConfig): Promise<void> {
-  if (!(await holds(disk, `${dataDir}/data`, ".mdb")) && !(await holds(disk, walDir, ".wal"))) return;
-  throw foreign(
-    `the data directory ${dataDir} is incomplete: it has data, but no ${identityFile}. A restore or a copy was interrupted: remove the directory and try again`,
-  );
+async function requireEmpty(disk: Disk, config: StoreConfig): Promise<void> {
+  if (!(await hasData(disk, config))) return;
+  const problem = `the data directory ${config.dataDir} is incomplete: it has data, but no ${identityFile}`;
+  throw new AppError("store.identity-missing", problem);
 }
 
 /** Attempts before giving up. A lagging member may not know of the new one yet. */
@@ -126,7 +135,7 @@ async function joinCluster(config: StoreConfig, describe: DescribeCluster): Prom
         problem =
           self === undefined
             ? `the cluster has no member with the peer URLs ${config.advertisePeerUrls.join(",")}: add it first`
-            : `member ${hex(self.id)} has run before and its data are lost: remove it, add it again, then start it`;
+            : `member ${hex(self.id)} has run before and its data are lost`;
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
         problem = error.message;
@@ -142,8 +151,9 @@ function sameUrls(a: readonly string[], b: readonly string[]): boolean {
 
 /** Rejects a directory in a newer format with AppError `store.newer-data`. Changes nothing. */
 export async function requireKnownFormat(disk: Disk, dataDir: string): Promise<void> {
-  const { version } = await readFields(disk, `${dataDir}/${identityFile}`);
-  if (typeof version !== "number" || version <= identityVersion) return;
+  const fields = await readFields(disk, `${dataDir}/${identityFile}`);
+  const { version } = fields;
+  if (typeof version !== "number" || version <= identityVersion || hasWrongChecksum(fields)) return;
   const text = `the data directory ${dataDir} has format ${version}, this version reads up to format ${identityVersion}: start the version that wrote it, or a later one`;
   throw new AppError("store.newer-data", text);
 }
@@ -152,10 +162,15 @@ type StoredIdentity = Pick<StoreIdentity, "clusterId" | "memberId"> & Partial<St
 
 /** Reads the identity file. A joined member's also holds the membership at the join, needed until it has a WAL. */
 export async function readIdentity(disk: Disk, path: string): Promise<StoredIdentity> {
-  const { clusterId, memberId, name, forced, joined } = await readFields(disk, path);
+  const fields = await readFields(disk, path);
+  const { clusterId, memberId, name, forced, joined } = fields;
+  const damaged = new AppError(
+    "store.identity-damaged",
+    `${path} is damaged, or is not an identity file of this store`,
+  );
+  if (hasWrongChecksum(fields)) throw damaged;
   const atJoin = joined === undefined ? {} : membersAtJoin(joined);
-  if (!isHex(clusterId) || !isHex(memberId) || atJoin === undefined)
-    throw foreign(`${path} is not an identity file of this store`);
+  if (!isHex(clusterId) || !isHex(memberId) || atJoin === undefined) throw damaged;
   const ids = { clusterId: BigInt(`0x${clusterId}`), memberId: BigInt(`0x${memberId}`) };
   return { ...ids, ...(typeof name === "string" && { name }), ...(forced === true && { isForced: true }), ...atJoin };
 }

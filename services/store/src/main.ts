@@ -14,19 +14,25 @@ import {
   diskSpace,
   lastWrittenMs,
   lockDirectory,
+  mountPointOf,
   openLmdbStorage,
   readRevocationList,
   readTextFile,
   requireFreeSpace,
+  restartProcess,
   runMain,
   useNativeCrc32c,
   withoutSyncs,
+  writeWhole,
 } from "@keelson/adapters/store";
 import { archiveDirectory } from "@keelson/archive";
-import { must } from "@keelson/base";
+import { AppError, messageOf, must } from "@keelson/base";
 import { configFileOf } from "./config-file.ts";
 import { parseStoreConfig, storeHelp } from "./config.ts";
 import { identityFile } from "./member/store-identity.ts";
+import { damageNoteFile } from "./repair/damage-note.ts";
+import { repairHistoryFile } from "./repair/repair-history.ts";
+import { setAsideDirectory } from "./repair/set-aside.ts";
 import { progressFile } from "./replica/lag.ts";
 import { createStoreService } from "./service.ts";
 import { apiVersion } from "./version.ts";
@@ -35,7 +41,26 @@ import { apiVersion } from "./version.ts";
 const commitSeconds = Array.from({ length: 14 }, (_, i) => 0.001 * 2 ** i);
 
 /** What a member keeps in its data directory while it runs normally. */
-const dataDirectoryNames = ["lock", identityFile, "data", "wal", archiveDirectory, progressFile, "fixtures"];
+const dataDirectoryNames = [
+  "lock",
+  identityFile,
+  "data",
+  "wal",
+  archiveDirectory,
+  progressFile,
+  "fixtures",
+  damageNoteFile,
+  repairHistoryFile,
+  setAsideDirectory,
+];
+
+function writeNow({ path, text }: { readonly path: string; readonly text: string }): void {
+  try {
+    writeWhole(path, text);
+  } catch (error) {
+    throw new AppError("disk.write", messageOf(error), { cause: error });
+  }
+}
 
 useNativeCrc32c();
 
@@ -93,6 +118,7 @@ await runMain({
           const { openEventBus } = await import("@keelson/adapters/nats");
           return must(openEventBus(world, { ...access, seedFile }, "store"), "event log servers are configured");
         },
+        repair: { writeNow, restart: restartProcess, mountPointOf },
         removed: () => {
           logger.log(
             "warn",

@@ -11,16 +11,19 @@ import type {
   RpcRegistration,
   Secrets,
 } from "@keelson/ports";
-import { createRpcPeerTransport, describeCluster, meterTransport, type PeerChannels } from "@keelson/replication";
+import { describeCluster, meterTransport, type PeerChannels } from "@keelson/replication";
 import { LiveTls, type Service, type TlsFiles, watchCertificates } from "@keelson/process";
 import { countTotal } from "./member/running-total.ts";
 import { startStoreNode, type StoreNode } from "./member/store-node.ts";
 import type { AuthTokenKind } from "./member/auth-tokens.ts";
-import { firstIdentity, identityFile, type StoreIdentity } from "./member/store-identity.ts";
+import { identityFile, type StoreIdentity } from "./member/store-identity.ts";
 import { announced } from "./announcement.ts";
 import { withInitialMembers } from "./bootstrap/initial-members.ts";
 import type { EventLogConfig, StoreConfig } from "./config.ts";
 import { PeerAddresses } from "./peer-addresses.ts";
+import { PeerNetwork } from "./peer-network.ts";
+import { peerRepairService } from "./repair/peer-service.ts";
+import { SelfRepair } from "./repair/self-repair.ts";
 import { portsOf } from "./urls.ts";
 import { createGateway } from "./gateway/gateway.ts";
 import { isGatewayPath } from "./gateway/routes.ts";
@@ -59,10 +62,13 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
   const listeners: (RpcListener | HttpListener)[] = [];
   let node: StoreNode | undefined;
   let bus: EventBus | undefined;
+  let repair: SelfRepair | undefined;
   let serving = false;
+  const activity = (): string => (repair?.cause === undefined ? "starting" : `repairing: ${repair.cause}`);
   const endpoints = createEndpoints({
     node: () => node,
     serving: () => serving,
+    activity,
     metrics: world.telemetry.metrics,
   });
   return {
@@ -81,9 +87,6 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
       const { logger } = world.telemetry;
       const peers = new PeerAddresses({ ...world, path: peerAddressesFile, initialCluster, logger });
       peers.watch(world.scope);
-      const claimed = await claimIdentity(world.disk, config, (url) =>
-        describeCluster({ client: world.rpcClient, tls: peerClientTls, url: peers.urlOf(url) }),
-      );
       for (const { address, secure } of config.metricsUrls) {
         // With TLS this is a client listener without RPCs, so the same client certificate rules apply.
         const { maxRequestBytes } = config;
@@ -93,18 +96,32 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
           : world.httpServer.listen({ address, tls: undefined }, endpointsHandler(endpoints));
         listeners.push(await listener);
       }
-      const peerAccess = { client: world.rpcClient, tls: peerClientTls, addresses: peers };
-      const identity = await recoverIfDue({ ...world, config, identity: claimed, peers: peerAccess });
-      const { started, peerChannels } = await startMember(world, config, { identity, peerTls, peerClientTls, peers });
+      const network = new PeerNetwork(world, config, {
+        serverTls: peerTls,
+        clientTls: peerClientTls,
+        addresses: peers,
+      });
+      const claim = (): Promise<StoreIdentity> =>
+        claimIdentity(world.disk, config, (url) => describeCluster({ ...network.access, url: peers.urlOf(url) }));
+      const selfRepair = new SelfRepair(world, config, network);
+      repair = selfRepair;
+      if (!(await selfRepair.repairIfDue(claim))) return;
+      const member = await selfRepair.starting(async () => {
+        const identity = await recoverIfDue({ ...world, config, identity: await claim(), peers: network.access });
+        return { identity, ...(await startMember(world, config, { identity, network, repair: selfRepair })) };
+      });
+      if (member === undefined) return;
+      const { identity, started, peerChannels } = member;
       node = started;
       const { scope, transport } = started.options;
       const reaches = (id: bigint): boolean => transport.reaches?.(id) ?? false;
       logLostQuorum({ group: started.group, reaches, clock: world.clock, scope, logger });
-      exitWhenSuperseded(started, { peers: peerAccess, exit: world.fatal });
+      exitWhenSuperseded(started, { peers: network.access, exit: world.fatal });
       world.simulation?.observe(started);
       const lag = new ReplicaLag(started, config.dataDir);
       if (started.isReplica()) await lag.start();
       if (started.isReplica() && config.autoPromote) logger.log("warn", "--auto-promote has no effect on a replica");
+      await selfRepair.attach(started, peerChannels);
       await announced(started.group, config.advertiseClientUrls, scope);
       await awaitFirstRevision(started);
       if (stop.stopped) return;
@@ -112,6 +129,7 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
         ...services(started, stop, world.secrets),
         erasureService(started, peerChannels),
         replicaStatusService(started, lag),
+        selfRepair.service,
       ];
       const registrations = guarded(started, withReflection(served, stop), {
         slowMs: config.slowRequestMs,
@@ -141,10 +159,11 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
       // Leadership goes first, so that the others serve while this member still drains.
       if (member?.group.status().role === "leader") await transferLeadership(member);
       await Promise.all(listeners.map((listener) => listener.close(drainMs)));
+      await repair?.stop();
       await member?.stop();
       await bus?.close();
     },
-    notReady: () => (node === undefined ? ["starting"] : node.group.status().leader === undefined ? ["no leader"] : []),
+    notReady: () => (node === undefined ? [activity()] : node.group.status().leader === undefined ? ["no leader"] : []),
   };
 }
 
@@ -225,35 +244,30 @@ function services(node: StoreNode, stop: StopSignal, secrets: Secrets): RpcRegis
 
 type MemberParts = {
   readonly identity: StoreIdentity;
-  readonly peerTls: LiveTls | undefined;
-  readonly peerClientTls: LiveTls | undefined;
-  readonly peers: PeerAddresses;
+  readonly network: PeerNetwork;
+  readonly repair: SelfRepair;
 };
 
 async function startMember(
   world: StoreWorld,
   config: StoreConfig,
-  { identity, peerTls, peerClientTls, peers }: MemberParts,
+  { identity, network, repair }: MemberParts,
 ): Promise<{ readonly started: StoreNode; readonly peerChannels: PeerChannels }> {
   const scope = world.scope.child("store");
   const storage = await world.openStorage(`${config.dataDir}/data`);
   const started: { node?: StoreNode } = {};
-  const transport = createRpcPeerTransport({
-    server: world.rpcServer,
-    client: world.rpcClient,
-    probe: world.netProbe,
-    scope,
-    telemetry: world.telemetry,
-    listenAddresses: portsOf(config.listenPeerUrls).map(({ address }) => address),
-    serverTls: config.listenPeerUrls.some(({ secure }) => secure) ? peerTls : undefined,
-    clientTls: peerClientTls,
-    urlsOf: (peer) => peers.urlsOf(peer),
-    registrations: [
-      peerLineageService(() => started.node),
-      peerErasureService(() => started.node),
-      ...(config.archive === undefined ? [] : archiveTransferService(() => started.node?.archive)),
-    ],
-  });
+  const transport = network.transport(scope, [
+    ...peerRepairService({
+      ...identity,
+      token: config.token,
+      network,
+      values: repair.values,
+      started: () => started.node,
+    }),
+    peerLineageService(() => started.node),
+    peerErasureService(() => started.node),
+    ...(config.archive === undefined ? [] : archiveTransferService(() => started.node?.archive)),
+  ]);
   started.node = await startStoreNode({
     clock: world.clock,
     entropy: world.entropy,
@@ -262,29 +276,7 @@ async function startMember(
     disk: world.disk,
     storage,
     transport: meterTransport(transport, { clock: world.clock, metrics: world.telemetry.metrics }),
-    raft: {
-      clusterId: identity.clusterId,
-      memberId: identity.memberId,
-      directory: config.walDir,
-      initialMembers: identity.initialMembers,
-      initialConfIndex: identity.initialConfIndex,
-      self: {
-        name: config.name,
-        peerUrls: config.advertisePeerUrls,
-        clientUrls: config.advertiseClientUrls,
-        tellsPeerUrls: config.tellsPeerUrls,
-        firstPeerUrls: firstIdentity(config).memberId === identity.memberId ? config.advertisePeerUrls : undefined,
-      },
-      autoPromote: config.autoPromote,
-      avoidsLeadership: config.avoidsLeadership === true,
-      strictReconfigCheck: config.strictReconfigCheck,
-      maxLearners: config.maxLearners,
-      heartbeatMs: config.heartbeatMs,
-      electionMs: config.electionMs,
-      snapshotCount: config.snapshotCount,
-      snapshotCatchupEntries: config.snapshotCatchupEntries,
-      ...world.simulation?.raft,
-    },
+    raft: network.raftConfig(identity),
     maxRequestBytes: config.maxRequestBytes,
     maxTxnOps: config.maxTxnOps,
     stepSize: world.simulation?.stepSize,
@@ -300,7 +292,9 @@ async function startMember(
     },
     authTokens: authTokens(world, config),
     certificateUsers: config.certificateUsers,
-    onFatal: world.fatal,
+    onFatal: repair.onFatal,
+    valueRepairs: world.repair && repair.values,
+    removeDamagedFiles: () => repair.setAside.remove(),
     onRemoved: world.removed,
   });
   agreeOnLineageId(started.node, transport);

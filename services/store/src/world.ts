@@ -52,7 +52,15 @@ export type StoreWorld = {
   readonly openStorage: (directory: string) => Promise<OrderedStorage>;
   /** Connects to the event log's servers. */
   readonly openEventBus: (config: EventLogConfig) => EventBus | Promise<EventBus>;
-  /** Ends the process: the disk failed or the log is damaged. */
+  /** Without it, a member that finds damage ends instead of repairing itself. */
+  readonly repair?: {
+    /** Replaces a file durably before it returns. Throws AppError. */
+    readonly writeNow: (file: { readonly path: string; readonly text: string }) => void;
+    /** Ends the process at once, and starts it again. */
+    readonly restart: () => void;
+    readonly mountPointOf: (directory: string) => string;
+  };
+  /** Ends the process: the disk failed, or there is damage that cannot be repaired. */
   readonly fatal: (error: unknown) => void;
   /** Ends the process: the cluster has removed this member. */
   readonly removed: () => void;

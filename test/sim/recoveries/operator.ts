@@ -254,7 +254,7 @@ export class Operator {
     await this.#site.powerOff(oldMachine);
     for (const machine of voters) {
       if (this.#site.failureOf(machine)?.message.includes("stop each member that was not restored") !== true) continue;
-      this.#run.count("followed the advice of raft.data-lost");
+      this.#run.count("followed the advice of raft.other-directory");
       await this.#restart(machine);
     }
     for (const machine of voters) await this.#deployment.checkMember(machine);

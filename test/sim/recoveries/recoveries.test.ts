@@ -20,7 +20,7 @@ test("no sequence of disasters and recoveries breaks a guarantee", { timeout: 30
 test("members that an earlier restore of their snapshot has stopped keep their data", async () => {
   const { violations, counts } = await runRecoverySeed(1_068, { narrowed: {} });
   expect(violations).toEqual([]);
-  expect([...counts.keys()]).toContain("followed the advice of raft.data-lost");
+  expect([...counts.keys()]).toContain("followed the advice of raft.other-directory");
 });
 
 test("a seed always gives the same run", { timeout: 300_000 }, async () => {

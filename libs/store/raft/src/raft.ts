@@ -150,6 +150,12 @@ export class Raft {
     return this.#core.log.termAt(index);
   }
 
+  /** The entry at `index`, or undefined when this log does not hold it. */
+  entryAt(index: number): Entry | undefined {
+    const { log } = this.#core;
+    return index < log.firstIndex ? undefined : log.slice(index, index, { bytesMax: Infinity, entriesMax: 1 })[0];
+  }
+
   /** The next batch of committed entries after `index`, which is not below the applied one. They stay unapplied. */
   committedAfter(index: number): readonly Entry[] {
     return committedAfter(this.#core, index);

@@ -131,7 +131,7 @@ function requireAcknowledged(core: Core, commit: number): void {
   const last = core.log.lastIndex;
   if (commit <= last) return;
   const what = `this member has acknowledged entries up to ${commit}, but its log ends at ${last}: its disk lost synced writes`;
-  throw new AppError("raft.data-lost", `${what}; remove and add this member`);
+  throw new AppError("raft.data-lost", what);
 }
 
 function followLeader(core: Core, leader: MemberId): void {

@@ -41,6 +41,7 @@ export class Compaction {
   /** Call after entries were applied. */
   whenDue(): void {
     const { options, raft } = this.#member.parts;
+    if (options.config.isStateLost === true) return; // the log is all that this member has
     const { applied, logBytes } = raft.view();
     const isDue =
       logBytes > this.#pressureBytes || applied - this.#compactedAt >= (options.config.snapshotCount ?? 10_000);

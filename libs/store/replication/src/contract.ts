@@ -4,6 +4,7 @@
 import type { AppError, LogIndex, Term } from "@keelson/base";
 import type { Clock, Disk, Entropy, FlushTime, Scope, Telemetry } from "@keelson/ports";
 import type { Member, MemberChange, MemberId } from "./member.ts";
+import type { LoggedEntry } from "./mend-wal.ts";
 import type { PeerTransport } from "./peer-transport.ts";
 
 /** An entry that a quorum holds. `payload` is empty unless `kind` is `command`. */
@@ -110,6 +111,13 @@ export interface RaftGroupConfig {
   readonly autoPromote?: boolean;
   /** As leader, transfer leadership to an up-to-date voter that does not have this setting. Default false. */
   readonly avoidsLeadership?: boolean;
+  /**
+   * The state machine is a stand-in that has only an applied index, and waits for a snapshot (lost-state.ts). The member
+   * votes and acknowledges as usual, since its log is sound. Default false.
+   */
+  readonly isStateLost?: boolean;
+  /** The mount points of the member's directories, which its peers record. */
+  readonly mountPoints?: readonly string[];
   /** Heartbeat interval; default 50. */
   readonly heartbeatMs?: number;
   /** Lower bound of the randomised timeout [T, 2T); default 300. */
@@ -179,6 +187,10 @@ export interface RaftGroup {
   proposeMemberChange(change: MemberChange, options?: { readonly timeoutMs?: number }): Promise<readonly Member[]>;
   /** Transfers leadership to `to`, or to the most up-to-date follower. Resolves when a new leader is known. */
   transferLeadership(to?: MemberId): Promise<void>;
+  /** An entry of this member's log, committed or not; undefined if it is compacted or beyond the end. */
+  entryAt(index: number): LoggedEntry | undefined;
+  /** Sends a snapshot in the background to a member whose state is lost. This member need not lead. */
+  sendSnapshot(to: MemberId): void;
   /** The hash of a peer's state at a revision; undefined when the peer cannot compute it (yet). */
   askStateHash(member: Member, revision: number): Promise<number | undefined>;
   /**

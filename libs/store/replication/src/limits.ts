@@ -119,6 +119,8 @@ export const repeatedAckMs = 20;
 export const walBufferBytesMax = 1 << 20;
 /** Zeros are written in pieces of this size when a segment is prepared. */
 export const zeroFillBytes = 1 << 20;
+/** The records in one batch of a mended WAL. */
+export const mendBatchRecords = 64;
 /** Delay before a write that found the disk full is repeated. */
 export const diskFullRetryMs = 500;
 /** Delay before this member publishes its name and URLs again. */
@@ -142,5 +144,14 @@ export const guestUrlBytesMax = 512;
 /** Interval between a leaderless member's queries to its peers, and the timeout of each. */
 export const describeIntervalMs = 1_000;
 export const describeTimeoutMs = 1_000;
+/** How often a member tells its peers its applied index, if that has changed, and how often it saves theirs. */
+export const appliedReportMs = 200;
+export const appliedSaveMs = 5_000;
+/** A member whose state is lost waits this many election timeouts before it campaigns, and leads for at most this long. */
+export const lostStatePatience = 5;
+export const lostStateLeadMs = 2_000;
+/** How often, and how many times, such a member checks whether its log has reached an offered snapshot. */
+export const lostStatePollMs = 25;
+export const lostStatePollsMax = 20;
 /** A removed member waits this long before it exits, so that its last responses reach the others. */
 export const removedLingerMs = 500;

@@ -1,11 +1,10 @@
 // Checks that this member still belongs to the cluster: before it first participates, at every peer handshake, and
 // after a long time without a leader. A member that lost its data could contradict its earlier votes and
-// acknowledgements, and a removed member may never have been told. Either one exits with a message that says what to
-// do.
+// acknowledgements, and a removed member may never have been told. Either one stops.
 import { AppError, must } from "@keelson/base";
 import { hexId, type MemberId } from "./member.ts";
 import { describeIntervalMs, leaderlessTimeoutsMax } from "./limits.ts";
-import { type PeerAddress, peerAddress, type PeerDescription } from "./peer-transport.ts";
+import { type PeerAddress, peerAddress, type PeerDescription, type Rejection } from "./peer-transport.ts";
 import type { RaftMember } from "./raft-member.ts";
 
 export class MembershipGuard {
@@ -20,10 +19,10 @@ export class MembershipGuard {
   }
 
   /** Handles a peer's handshake. Returns false when the peer's data directory is not the one recorded for it. */
-  async meet(peer: MemberId, incarnation: bigint): Promise<boolean> {
+  async meet(peer: MemberId, incarnation: bigint, mountPoints?: readonly string[]): Promise<boolean> {
     const { options, peerRecords } = this.#member.parts;
     try {
-      const known = await peerRecords.meet(peer, incarnation);
+      const known = await peerRecords.meet(peer, incarnation, mountPoints);
       const fields = { peer: peer.toString(16) };
       if (!known) options.telemetry.logger.log("warn", "rejected a member whose data directory was lost", fields);
       return known;
@@ -33,11 +32,13 @@ export class MembershipGuard {
     }
   }
 
-  /** Stops this member: a peer has recorded a different data directory for it. */
-  rejectedBy(by: MemberId): void {
-    const { options } = this.#member.parts;
+  /** Stops this member: its data directory is not what a peer has recorded. */
+  rejectedBy(by: MemberId, why: Rejection): void {
+    const { options, isNew } = this.#member.parts;
+    const { memberId } = options.config;
     options.telemetry.logger.log("error", "a peer rejected this member", { by: by.toString(16) });
-    this.#member.fatal(dataLost(options.config.memberId));
+    if (why === "older-copy") this.#member.fatal(dataLost(memberId, "has applied entries that its log no longer has"));
+    else this.#member.fatal(isNew ? emptyLog(memberId) : otherDirectory(memberId));
   }
 
   /**
@@ -55,7 +56,7 @@ export class MembershipGuard {
         return false;
       }
     });
-    if ((await Promise.all(known)).includes(true)) throw dataLost(config.memberId);
+    if ((await Promise.all(known)).includes(true)) throw emptyLog(config.memberId);
   }
 
   #showsDataLoss({ mark, met }: PeerDescription): boolean {
@@ -86,22 +87,34 @@ export class MembershipGuard {
     const asked = must(others[this.#asked++ % others.length], "the index is in range");
     options.transport.describe(peerAddress(asked)).then(
       (description) => {
-        if (this.#showsDataLoss(description)) return this.rejectedBy(asked.id);
+        if (this.#showsDataLoss(description)) return this.rejectedBy(asked.id, "other-directory");
         const { mark: theirs } = description;
         const newer = theirs.confIndex > this.#member.describe().confIndex;
-        if (newer && theirs.members.every((m) => m.id !== memberId)) this.#member.removed();
+        if (!newer || theirs.members.some((m) => m.id === memberId)) return;
+        const { peerUrls } = options.config.self;
+        const hasSuccessor = theirs.members.some((m) => m.peerUrls.some((url) => peerUrls.includes(url)));
+        if (hasSuccessor) this.#member.fatal(dataLost(memberId, "has been replaced by another at its address"));
+        else this.#member.removed();
       },
       (error: unknown) => options.telemetry.logger.log("debug", "failed to query a peer", { cause: error }),
     );
   }
 }
 
-function dataLost(id: MemberId): AppError {
-  const name = hexId(id);
-  const what = `data directory lost: the cluster has recorded a different data directory for member ${name}`;
-  const remedy = "remove and add this member, then start it with an empty directory";
+function dataLost(id: MemberId, how: string): AppError {
+  return new AppError("raft.data-lost", `data directory lost or out of date: member ${hexId(id)} ${how}`);
+}
+
+function emptyLog(id: MemberId): AppError {
+  return dataLost(id, "has run before, but its log is empty");
+}
+
+/** The log is not empty, so it has a history of its own, which may be the one to keep. */
+function otherDirectory(id: MemberId): AppError {
+  const what = `the cluster has recorded a different data directory for member ${hexId(id)}`;
+  const remedy = "mount the right one, or start this member with an empty directory";
   // Two restores of one snapshot with the same flags have the same IDs, so no member can tell which one is current.
   const afterRestore =
     "If you have restored a majority of the members, keep their data instead: stop each member that was not restored with them, and start this one again";
-  return new AppError("raft.data-lost", `${what}; ${remedy}. ${afterRestore}`);
+  return new AppError("raft.other-directory", `${what}; ${remedy}. ${afterRestore}`);
 }

@@ -64,7 +64,10 @@ export function meterTransport(
   const metered = (handler: PeerHandler): PeerHandler => ({
     onGreeting: (...greeting) => handler.onGreeting(...greeting),
     isKnownAs: (peer, incarnation) => handler.isKnownAs(peer, incarnation),
-    onDisowned: (by) => handler.onDisowned(by),
+    lastIndex: handler.lastIndex?.bind(handler),
+    isOlderCopy: (peer, lastIndex) => handler.isOlderCopy?.(peer, lastIndex) ?? false,
+    onApplied: (peer, index) => handler.onApplied?.(peer, index),
+    onDisowned: (by, why) => handler.onDisowned(by, why),
     onConnected: (peer) => handler.onConnected(peer),
     onGone: (peer) => handler.onGone(peer),
     onDescribe: () => handler.onDescribe(),
@@ -99,6 +102,7 @@ export function meterTransport(
       }),
     sendSnapshot: (to, header, chunks) =>
       meterSnapshot(sending, { labels: { To: peerLabel(to) }, chunks }, (all) => inner.sendSnapshot(to, header, all)),
+    reportApplied: (index) => inner.reportApplied?.(index),
     reaches: (peer) => inner.reaches?.(peer) ?? false,
     checkConnections: (timeoutMs) => inner.checkConnections?.(timeoutMs),
     describe: (peer) => inner.describe(peer),

@@ -13,13 +13,13 @@ import {
   reconnectMaxMs,
   reconnectMinMs,
 } from "./limits.ts";
-import type { PeerAddress, PeerHandler, PeerIdentity, PeerMessage } from "./peer-transport.ts";
+import type { PeerAddress, PeerHandler, PeerIdentity, PeerMessage, Rejection } from "./peer-transport.ts";
 import { encodePeerMessage } from "./raft-codec.ts";
 import type { RpcPeerTransportOptions } from "./rpc-peer-transport.ts";
 import { dialTargetOf } from "./store-url.ts";
 
 export interface PeerLinkOptions extends RpcPeerTransportOptions {
-  readonly handler: Pick<PeerHandler, "isKnownAs" | "onDisowned">;
+  readonly handler: Pick<PeerHandler, "isKnownAs" | "lastIndex" | "onDisowned">;
   readonly identity: PeerIdentity;
   readonly peer: PeerAddress;
   readonly urlsOf: (peer: PeerAddress) => readonly string[];
@@ -34,6 +34,11 @@ export interface PeerLinkOptions extends RpcPeerTransportOptions {
 
 type FrameStream = RpcStream<raftpb.Frame, raftpb.Greeting>;
 
+const rejections = new Map<number, Rejection>([
+  [rpcStatus.dataLoss, "other-directory"],
+  [rpcStatus.outOfRange, "older-copy"],
+]);
+
 export class PeerLink {
   readonly #options: PeerLinkOptions;
   #stream: FrameStream | undefined;
@@ -44,6 +49,8 @@ export class PeerLink {
   /** Whether `check` has ended the last connection. */
   #wasStalled = false;
   #urlIndex = 0;
+  /** The applied index that was last reported on this connection. */
+  #reportedApplied = 0;
   /** The backoff before the next dial. */
   #pause: OwnedScope | undefined;
   peer: PeerAddress;
@@ -129,6 +136,12 @@ export class PeerLink {
     return true;
   }
 
+  reportApplied(appliedIndex: number): void {
+    if (this.#stream === undefined || this.#blocked || appliedIndex === this.#reportedApplied) return;
+    this.#reportedApplied = appliedIndex;
+    this.#stream.send({ appliedIndex });
+  }
+
   #write(stream: FrameStream, messages: readonly PeerMessage[]): void {
     if (stream.send({ messages: messages.map(encodePeerMessage) })) return;
     this.#blocked = true;
@@ -195,7 +208,8 @@ export class PeerLink {
         await dial.sleep(timeoutMs);
         if (!dial.stopped) stream.cancel();
       });
-      stream.send({ greeting: { ...identity, to: peer.id, peerUrls: [...ownUrls()] }, messages: [] });
+      const lastIndex = handler.lastIndex?.();
+      stream.send({ greeting: { ...identity, to: peer.id, peerUrls: [...ownUrls()], lastIndex }, messages: [] });
       for await (const greeting of stream.responses) {
         if (greeting.clusterId !== identity.clusterId || greeting.memberId !== peer.id) {
           telemetry.logger.log("warn", "a different member responded at a peer's address", { url });
@@ -208,11 +222,12 @@ export class PeerLink {
         this.#stream = stream;
         this.#blocked = false;
         this.#queue = [];
+        this.#reportedApplied = 0;
         onGreeting(greeting.bootId);
       }
     } catch (error) {
-      if (error instanceof RpcError && error.status === rpcStatus.dataLoss && !this.#stopped)
-        handler.onDisowned(peer.id);
+      const rejection = error instanceof RpcError ? rejections.get(error.status) : undefined;
+      if (rejection !== undefined && !this.#stopped) handler.onDisowned(peer.id, rejection);
       const expected =
         error instanceof RpcError && (error.status === rpcStatus.unavailable || error.status === rpcStatus.canceled);
       if (!expected)

@@ -2,20 +2,24 @@
 // its old id with an empty directory has forgotten its votes and acknowledgements and must not count again. So a peer's
 // incarnation is made durable before its first message is processed, and a different one later means lost data. The
 // file also holds this member's incarnation and the peer URLs that it last published.
+//
+// A member cannot tell by itself that its directory is an older copy, or the mount point of a missing disk. So its peers
+// also record how far it has applied the log, which may lag by seconds, and where its directories are mounted.
 import { AppError, strictText } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
 import { writeAtomically } from "@keelson/process";
+import { checkedJson, hasWrongChecksum } from "./checked-json.ts";
 import { hexId, type MemberId } from "./member.ts";
 import { peersKnownMax } from "./limits.ts";
 import type { MetPeer } from "./peer-transport.ts";
 import { readFile } from "./wal-files.ts";
 
-const fileName = "peers.json";
+export const peerRecordsFile = "peers.json";
 
-/** Throws AppError `raft.peers-damaged` when the file exists but cannot be parsed. */
+/** Throws AppError `raft.peers-damaged` when the file exists but is damaged. */
 export async function openPeerRecords(disk: Disk, directory: string): Promise<PeerRecords> {
-  const path = `${directory}/${fileName}`;
-  const empty: Content = { own: undefined, publishedUrls: undefined, known: new Map() };
+  const path = `${directory}/${peerRecordsFile}`;
+  const empty: Content = { own: undefined, publishedUrls: undefined, known: new Map(), seen: new Map() };
   const content = (await disk.exists(path)) ? parse(strictText(await readFile(disk, path)) ?? "", path) : empty;
   return new PeerRecords(content, (text) => writeAtomically(disk, { path, text }));
 }
@@ -24,12 +28,19 @@ interface Content {
   own: bigint | undefined;
   publishedUrls: readonly string[] | undefined;
   readonly known: Map<MemberId, bigint>;
+  readonly seen: Map<MemberId, Seen>;
 }
+
+/** What a peer has last reported. */
+type Seen = { readonly applied: number; readonly mountPoints: readonly string[] };
+
+const nothingSeen: Seen = { applied: 0, mountPoints: [] };
 
 export class PeerRecords {
   readonly #content: Content;
   readonly #write: (text: string) => Promise<void>;
   #writing: Promise<void> = Promise.resolve();
+  #hasUnsavedReports = false;
 
   constructor(content: Content, write: (text: string) => Promise<void>) {
     this.#content = content;
@@ -60,7 +71,11 @@ export class PeerRecords {
 
   /** The peers whose incarnations are recorded. */
   get met(): MetPeer[] {
-    return [...this.#content.known].map(([id, incarnation]) => ({ id, incarnation }));
+    return [...this.#content.known].map(([id, incarnation]) => ({
+      id,
+      incarnation,
+      mountPoints: this.#seen(id).mountPoints,
+    }));
   }
 
   /** False when a different incarnation is recorded for the peer. Older versions send 0, which always passes. */
@@ -70,17 +85,51 @@ export class PeerRecords {
   }
 
   /** Like `isKnownAs`, but durably records a peer's first incarnation. Rejects when the write fails. */
-  async meet(peer: MemberId, incarnation: bigint): Promise<boolean> {
+  async meet(peer: MemberId, incarnation: bigint, mountPoints: readonly string[] = []): Promise<boolean> {
     if (!this.isKnownAs(peer, incarnation)) return false;
-    const { known } = this.#content;
+    const { known, seen } = this.#content;
+    if (mountPoints.length > 0 && mountPoints.join() !== this.#seen(peer).mountPoints.join()) {
+      seen.set(peer, { ...this.#seen(peer), mountPoints });
+      this.#hasUnsavedReports = true;
+    }
     if (incarnation !== 0n && !known.has(peer)) {
       known.set(peer, incarnation);
       // Ids are never reused, so the oldest entries belong to members that left long ago.
-      for (const id of [...known.keys()].slice(0, -peersKnownMax)) known.delete(id);
+      for (const id of [...known.keys()].slice(0, -peersKnownMax)) {
+        known.delete(id);
+        seen.delete(id);
+      }
       await this.#save();
     }
     await this.#writing; // an earlier handshake of this peer may still be recording it
     return true;
+  }
+
+  /** The highest applied index that the peer has reported; 0 if none. */
+  appliedBy(peer: MemberId): number {
+    return this.#seen(peer).applied;
+  }
+
+  noteApplied(peer: MemberId, applied: number): void {
+    if (applied <= this.appliedBy(peer)) return;
+    this.#content.seen.set(peer, { ...this.#seen(peer), applied });
+    this.#hasUnsavedReports = true;
+  }
+
+  /** Saves what the peers have reported. No message depends on that, so after a failure the next call tries again. */
+  saveReports(): Promise<void> {
+    if (!this.#hasUnsavedReports) return this.#writing;
+    this.#hasUnsavedReports = false;
+    const failed = (error: unknown): void => {
+      if (!(error instanceof AppError)) throw error;
+      this.#hasUnsavedReports = true;
+    };
+    this.#writing = this.#writing.then(() => this.#write(format(this.#content)).catch(failed));
+    return this.#writing;
+  }
+
+  #seen(peer: MemberId): Seen {
+    return this.#content.seen.get(peer) ?? nothingSeen;
   }
 
   /** Writes follow each other, and none follows one that has failed. */
@@ -90,15 +139,21 @@ export class PeerRecords {
   }
 }
 
-function format({ own, publishedUrls, known }: Content): string {
+function format({ own, publishedUrls, known, seen }: Content): string {
   const peers = Object.fromEntries([...known].map(([id, incarnation]) => [hexId(id), hexId(incarnation)]));
-  const json = { version: 1, own: own === undefined ? undefined : hexId(own), told: publishedUrls, peers };
-  return `${JSON.stringify(json)}\n`;
+  const reports = [...seen].map(([id, report]) => ({ id: hexId(id), ...report }));
+  return checkedJson({
+    version: 1,
+    own: own === undefined ? undefined : hexId(own),
+    told: publishedUrls,
+    peers,
+    reports,
+  });
 }
 
 function parse(json: string, path: string): Content {
   const damaged = (cause: unknown): AppError =>
-    new AppError("raft.peers-damaged", `${path} is damaged; it may be removed if no member has lost its data`, {
+    new AppError("raft.peers-damaged", `${path} is damaged`, {
       cause,
     });
   let value: unknown;
@@ -108,13 +163,15 @@ function parse(json: string, path: string): Content {
     throw damaged(error);
   }
   const fields = typeof value === "object" && value !== null ? value : {};
-  const { own, peers, told } = fields as Record<"own" | "peers" | "told", unknown>;
-  if (typeof peers !== "object" || peers === null) throw damaged(json);
+  const { own, peers, told, reports } = fields as Record<"own" | "peers" | "told" | "reports", unknown>;
+  if (typeof peers !== "object" || peers === null || hasWrongChecksum({ ...fields })) throw damaged(json);
   const idOf = (text: unknown): bigint => {
     if (typeof text !== "string" || !/^[0-9a-f]{16}$/.test(text)) throw damaged(json);
     return BigInt(`0x${text}`);
   };
   const known = new Map(Object.entries(peers).map(([id, incarnation]) => [idOf(id), idOf(incarnation)]));
   const publishedUrls = Array.isArray(told) ? told.map(String) : undefined;
-  return { own: own === undefined ? undefined : idOf(own), publishedUrls, known };
+  const stored = Array.isArray(reports) ? (reports as readonly (Seen & { readonly id: string })[]) : [];
+  const seen = new Map(stored.map(({ id, ...report }) => [idOf(id), report]));
+  return { own: own === undefined ? undefined : idOf(own), publishedUrls, known, seen };
 }

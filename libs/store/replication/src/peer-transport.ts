@@ -44,16 +44,22 @@ export function peerAddress({ id, name, peerUrls }: Member): PeerAddress {
   return { id, name, urls: peerUrls };
 }
 
+/** What a member says about itself in a handshake, besides who it is. */
+export interface PeerTraits {
+  /** Whether the member is configured to hand over leadership. Default false. */
+  readonly avoidsLeadership?: boolean;
+  /** The mount points of its directories. Default: none. */
+  readonly mountPoints?: readonly string[];
+}
+
 /** The identity of this process, sent to every peer in the handshake. */
-export interface PeerIdentity {
+export interface PeerIdentity extends PeerTraits {
   readonly clusterId: bigint;
   readonly memberId: MemberId;
   /** Random per process start: a different one on reconnect proves that the peer died. */
   readonly bootId: bigint;
   /** The id of this member's data directory; 0 when unknown. */
   readonly incarnation: bigint;
-  /** Whether the member is configured to hand over leadership. Default false. */
-  readonly avoidsLeadership?: boolean;
 }
 
 /** A member's response to `Describe`. */
@@ -68,16 +74,27 @@ export interface PeerDescription {
 export interface MetPeer {
   readonly id: MemberId;
   readonly incarnation: bigint;
+  /** Those of its last handshake. */
+  readonly mountPoints: readonly string[];
 }
+
+/** Why a peer rejects a member: it has recorded another data directory, or a later state of the same one. */
+export type Rejection = "other-directory" | "older-copy";
 
 /** The transport's callbacks. None of them may throw. */
 export interface PeerHandler {
   /** A peer's handshake. Returns false when its incarnation is not the recorded one; the peer is then rejected. */
-  onGreeting(from: MemberId, incarnation: bigint, avoidsLeadership?: boolean): Promise<boolean>;
+  onGreeting(from: MemberId, incarnation: bigint, traits: PeerTraits): Promise<boolean>;
+  /** Where this member's log ends, for its own handshakes. */
+  readonly lastIndex?: (() => number) | undefined;
+  /** Whether the peer has reported an applied index beyond `lastIndex`. It is then rejected. */
+  isOlderCopy?(peer: MemberId, lastIndex: number): boolean;
+  /** A peer's `reportApplied`. */
+  onApplied?(peer: MemberId, index: number): void;
   /** Checks the incarnation in a peer's handshake response, without recording it. */
   isKnownAs(peer: MemberId, incarnation: bigint): boolean;
-  /** A peer has recorded a different incarnation for this member. */
-  onDisowned(by: MemberId): void;
+  /** A peer has rejected this member's handshake. */
+  onDisowned(by: MemberId, why: Rejection): void;
   onMessages(from: MemberId, messages: readonly PeerMessage[]): void;
   /** A connection to the peer is established. Earlier messages may have been lost. */
   onConnected(peer: MemberId): void;
@@ -100,6 +117,8 @@ export interface PeerTransport {
   setPeers(peers: readonly PeerAddress[], ownUrls: readonly string[]): void;
   /** Queues one frame. Returns false when it was dropped (not connected, or the queue is full). */
   send(to: MemberId, messages: readonly PeerMessage[]): boolean;
+  /** Tells the connected peers this member's applied index, unless they know it. */
+  reportApplied?(index: number): void;
   /** Whether a connection to the peer is established. Absent when the transport cannot tell. */
   reaches?(peer: MemberId): boolean;
   /** Replaces each established connection on which the peer does not respond within `timeoutMs`. */

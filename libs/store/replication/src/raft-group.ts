@@ -5,11 +5,16 @@ import type { Timer } from "@keelson/ports";
 import { Raft } from "@keelson/raft";
 import { MembershipGuard } from "./membership-guard.ts";
 import { Compaction } from "./compaction.ts";
-import type { ProposalWaiter, RaftGroup, RaftGroupOptions, RaftStatus } from "./contract.ts";
+import type { ProposalWaiter, RaftGroup, RaftGroupConfig, RaftGroupOptions, RaftStatus } from "./contract.ts";
+import { entryKinds } from "./entry-kinds.ts";
+import type { LoggedEntry } from "./mend-wal.ts";
 import { restoreAlone } from "./force-new-cluster.ts";
+import { LostState } from "./lost-state.ts";
 import type { Member, MemberChange, MemberId } from "./member.ts";
 import {
   announceRetryMs,
+  appliedReportMs,
+  appliedSaveMs,
   catchUpTicksMax,
   checkQuorumTimeouts,
   diskStallMs,
@@ -34,7 +39,7 @@ import { openWal } from "./wal-writer.ts";
 
 /**
  * Starts a member. Rejects with AppError `wal.damaged`, `wal.foreign` or `raft.state-mismatch` when the directory
- * cannot be used, `raft.data-lost` when a peer has recorded a different data directory for this member, and with the
+ * cannot be used, `raft.data-lost` when its log is empty although a peer knows that it has run before, and with the
  * transport's error when it cannot listen.
  */
 export async function createRaftGroup(options: RaftGroupOptions): Promise<RaftGroup> {
@@ -78,7 +83,7 @@ export async function createRaftGroup(options: RaftGroupOptions): Promise<RaftGr
   const leaderWaitMs = config.leaderWaitMs ?? 1_000 + 2 * electionMs;
   const proposals = new ProposalTracker(leaderWaitMs);
   const reads = new ReadTracker({ firstContext: identity.getBigUint64(8), retryMs: electionMs / 2, leaderWaitMs });
-  const avoidsLeadership = config.avoidsLeadership === true;
+  const avoidsLeadership = isReluctant(config);
   const handover = new Handover({ raft, logger: telemetry.logger, electionMs, avoidsLeadership });
   const group = new Group({
     options,
@@ -93,12 +98,16 @@ export async function createRaftGroup(options: RaftGroupOptions): Promise<RaftGr
     ...restored,
   });
   try {
-    await group.start(restored);
+    await group.start();
   } catch (error) {
     await group.stop();
     throw error;
   }
   return group;
+}
+
+function isReluctant({ avoidsLeadership, isStateLost }: RaftGroupConfig): boolean {
+  return avoidsLeadership === true || isStateLost === true;
 }
 
 type RequestOptions = { readonly timeoutMs?: number };
@@ -111,6 +120,7 @@ class Group implements RaftGroup {
   readonly #requestTimeoutMs: number;
   readonly #compaction: Compaction;
   readonly #entry: OwnEntry;
+  readonly #lostState: LostState | undefined;
   readonly #applyWaiters = new ApplyWaiters();
   #timer: Timer | undefined;
   readonly #adaptiveTimeout: AdaptiveTimeout;
@@ -119,6 +129,9 @@ class Group implements RaftGroup {
   #deferredTicks = 0;
   /** When deadlines, the disk and the membership were last checked. */
   #checkedMs = 0;
+  /** When this member last reported its applied index, and saved those of its peers. */
+  #reportedMs = 0;
+  #savedReportsMs = 0;
   #announcing = false;
   #stopping = false;
   /** While the peers are being asked whether this member has lost its data, their messages are ignored. */
@@ -133,6 +146,7 @@ class Group implements RaftGroup {
     this.#requestTimeoutMs = 5_000 + 2 * electionMs;
     this.#adaptiveTimeout = new AdaptiveTimeout(electionMs, { nowMs: this.#now(), term: raft.view().term });
     this.#compaction = new Compaction(member);
+    this.#lostState = options.config.isStateLost === true ? new LostState(member) : undefined;
     this.#entry = new OwnEntry({ config: options.config, peerRecords, onFatal: (error) => member.fatal(error) });
     member.onApplied = (index) => {
       this.#applyWaiters.applied(index);
@@ -141,13 +155,14 @@ class Group implements RaftGroup {
     registerGroupMetrics(parts, this.#adaptiveTimeout);
   }
 
-  async start({ isNew }: { readonly isNew: boolean }): Promise<void> {
-    const { options, raft, incarnation, bootId, electionMs } = this.#parts;
+  async start(): Promise<void> {
+    const { options, raft, incarnation, bootId, electionMs, isNew } = this.#parts;
     const { config, transport } = options;
-    const { clusterId, memberId, avoidsLeadership = false } = config;
+    const { clusterId, memberId, mountPoints = [] } = config;
+    const traits = { avoidsLeadership: isReluctant(config), mountPoints };
     const peers = this.#member.members.filter((m) => m.id !== memberId).map(peerAddress);
     this.#checkingForDataLoss = isNew;
-    await transport.start({ clusterId, memberId, bootId, incarnation, avoidsLeadership }, this.#handler());
+    await transport.start({ clusterId, memberId, bootId, incarnation, ...traits }, this.#handler());
     if (isNew) await this.#guard.checkForDataLoss(peers);
     this.#checkingForDataLoss = false;
     this.#member.updateTransportPeers();
@@ -170,19 +185,22 @@ class Group implements RaftGroup {
   #handler(): PeerHandler {
     const { options, raft, peerRecords, handover } = this.#parts;
     return {
-      onGreeting: (from, incarnation, avoidsLeadership = false) => {
+      onGreeting: (from, incarnation, { avoidsLeadership = false, mountPoints }) => {
         handover.greeted(from, avoidsLeadership);
-        return this.#guard.meet(from, incarnation);
+        return this.#guard.meet(from, incarnation, mountPoints);
       },
+      lastIndex: () => raft.view().lastIndex,
+      isOlderCopy: (peer, lastIndex) => lastIndex < peerRecords.appliedBy(peer),
+      onApplied: (peer, index) => peerRecords.noteApplied(peer, index),
       isKnownAs: (peer, incarnation) => peerRecords.isKnownAs(peer, incarnation),
-      onDisowned: (by) => this.#guard.rejectedBy(by),
+      onDisowned: (by, why) => this.#guard.rejectedBy(by, why),
       onMessages: (from, messages) => {
         if (this.#checkingForDataLoss || this.#parts.wal.isFull) return; // behind a full WAL they would pile up
         const { leader, role } = raft.view();
         if (leader === from || role === "leader") this.#adaptiveTimeout.starvation.heard(this.#now());
         this.#member.guarded(() => {
           this.#deliverDeferredTicks();
-          this.#member.receive(from, messages);
+          this.#member.receive(from, this.#lostState?.withinLogLimit(messages) ?? messages);
           if (role === "follower") this.#extendIdle();
         });
       },
@@ -191,13 +209,15 @@ class Group implements RaftGroup {
         this.#member.guarded(() => {
           options.telemetry.logger.log("info", "peer process ended", { peer: peer.toString(16) });
           this.#endIdle();
-          raft.peerGone(peer);
+          this.#saveReports();
+          // In a fast failover, a member whose state is lost could be the first to campaign.
+          if (this.#lostState === undefined || raft.view().role === "leader") raft.peerGone(peer);
           this.#member.wake();
         }),
       onDescribe: () => ({ mark: this.#member.describe(), met: peerRecords.met }),
       onStateHash: (revision) => options.stateHash?.(revision),
       onPrepareSnapshot: () => options.stateMachine.snapshotRequest?.(),
-      onSnapshot: (from, header, chunks) => this.#member.installSnapshot(from, header, chunks),
+      onSnapshot: (from, header, chunks) => (this.#lostState ?? this.#member).installSnapshot(from, header, chunks),
     };
   }
 
@@ -245,6 +265,15 @@ class Group implements RaftGroup {
     await this.#leaderOtherThan(before);
   }
 
+  entryAt(index: number): LoggedEntry | undefined {
+    const entry = this.#parts.raft.entryAt(index);
+    return entry && { term: entry.term, entryKind: entryKinds[entry.kind], data: entry.data };
+  }
+
+  sendSnapshot(to: MemberId): void {
+    this.#member.snapshots.start(to, { isRequested: true });
+  }
+
   askStateHash(member: Member, revision: number): Promise<number | undefined> {
     return this.#parts.options.transport.stateHash(peerAddress(member), revision);
   }
@@ -284,7 +313,7 @@ class Group implements RaftGroup {
     if (this.#stopping) return;
     this.#stopping = true;
     this.#compaction.stop();
-    const { raft, proposals, reads, wal, options } = this.#parts;
+    const { raft, proposals, reads, wal, peerRecords, options } = this.#parts;
     if (raft.view().role === "leader" && raft.bestSuccessor() !== undefined) {
       await this.transferLeadership().catch((error: unknown) => {
         options.telemetry.logger.log("warn", "leadership transfer failed", { error: messageOf(error) });
@@ -295,7 +324,10 @@ class Group implements RaftGroup {
     proposals.failAll(stopped());
     reads.failAll(stopped());
     this.#applyWaiters.failAll(stopped());
+    options.transport.reportApplied?.(raft.view().applied);
     await options.transport.stop();
+    // A write that failed before has ended the member already.
+    await peerRecords.saveReports().catch(() => undefined);
     await wal.close();
   }
 
@@ -345,7 +377,8 @@ class Group implements RaftGroup {
       const committedTerm = raft.termAt(view.committed) ?? 0;
       this.#adaptiveTimeout.ticked({ nowMs, elapsedMs, view, committedTerm, syncMs: wal.syncMs });
       const patience = this.#adaptiveTimeout.factor;
-      raft.patience = patience;
+      raft.patience = this.#lostState?.patience(patience) ?? patience;
+      this.#lostState?.ticked(nowMs);
       if (wal.isFull || elapsedMs > 2 * electionMs * patience) raft.stepDown();
       handover.ticked(nowMs, patience);
       // A member whose disk is stalled must not campaign. A leader goes on with its heartbeats.
@@ -355,9 +388,22 @@ class Group implements RaftGroup {
       this.#expireRequests(nowMs);
       this.#announce();
       this.#guard.checkForRemoval();
+      this.#exchangeReports(nowMs);
       this.#member.wake();
     });
     this.#scheduleTick(this.#ticksToSleep(elapsedMs));
+  }
+
+  #exchangeReports(nowMs: number): void {
+    if (nowMs - this.#reportedMs < appliedReportMs) return;
+    this.#reportedMs = nowMs;
+    this.#parts.options.transport.reportApplied?.(this.#parts.raft.view().applied);
+    if (nowMs - this.#savedReportsMs >= appliedSaveMs) this.#saveReports();
+  }
+
+  #saveReports(): void {
+    this.#savedReportsMs = this.#now();
+    this.#parts.peerRecords.saveReports().catch((error: unknown) => this.#member.fatal(error));
   }
 
   #expireRequests(nowMs: number): void {

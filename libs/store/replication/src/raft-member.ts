@@ -28,6 +28,8 @@ export interface MemberParts {
   readonly electionMs: number;
   readonly bootId: bigint;
   readonly incarnation: bigint;
+  /** The log was empty when this process started. */
+  readonly isNew: boolean;
   readonly raft: Raft;
   readonly wal: WalWriter;
   readonly peerRecords: PeerRecords;
@@ -364,6 +366,7 @@ export class RaftMember {
   /** Appends a proposal as the leader of `term`. */
   #append(term: number, mark: Uint8Array, { sequence, kind, payload }: ForwardedProposal): ProposalAnswer {
     const { config, proposalFilter, proposalStamp } = this.parts.options;
+    if (config.isStateLost === true) return { sequence, outcome: "not-leader", why: "" }; // it is about to hand over
     let result;
     if (kind === "membership") {
       const change = decodeMemberChange(payload);

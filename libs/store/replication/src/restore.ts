@@ -44,17 +44,17 @@ export interface FirstMember {
   readonly alone?: Member | undefined;
 }
 
-/** Throws AppError `raft.state-mismatch` when the state machine cannot belong to this log. */
+/** Throws AppError `raft.state-mismatch` when the state machine cannot belong to this log. `details.older` says which of the two lacks entries. */
 export function requireStateMatchesLog(log: RecoveredLog, applied: number): void {
   if (log.start.data.length === 0) {
-    if (applied > 0) throw mismatch(`its applied index is ${applied}, but there is no log`);
+    if (applied > 0) throw mismatch("log", `its applied index is ${applied}, but there is no log`);
     return;
   }
   if (unrecordedSnapshot(log, applied) !== undefined) return;
   const last = log.start.index + log.entries.length;
-  if (applied > last) throw mismatch(`its applied index is ${applied}, but the log ends at ${last}`);
+  if (applied > last) throw mismatch("log", `its applied index is ${applied}, but the log ends at ${last}`);
   if (applied < log.start.index)
-    throw mismatch(`its applied index is ${applied}, but the log starts after ${log.start.index}`);
+    throw mismatch("state", `its applied index is ${applied}, but the log starts after ${log.start.index}`);
 }
 
 /** The log and the applied index must have passed `requireStateMatchesLog`. */
@@ -117,9 +117,6 @@ function membersAt(mark: LogMark, entries: readonly Entry[], applied: number): P
   return { conf, members };
 }
 
-function mismatch(what: string): AppError {
-  return new AppError(
-    "raft.state-mismatch",
-    `the state does not belong to this log: ${what}. A copy of the data is incomplete, or another disk is mounted`,
-  );
+function mismatch(older: "log" | "state", what: string): AppError {
+  return new AppError("raft.state-mismatch", `the state does not belong to this log: ${what}`, { details: { older } });
 }

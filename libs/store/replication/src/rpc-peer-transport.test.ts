@@ -60,7 +60,7 @@ class Recorder implements PeerHandler {
   onDescribe(): PeerDescription {
     return {
       mark: { conf: emptyConf, members: [], confIndex: 7 },
-      met: [...this.known].map(([id, incarnation]) => ({ id, incarnation })),
+      met: [...this.known].map(([id, incarnation]) => ({ id, incarnation, mountPoints: [] })),
     };
   }
   onStateHash(): number {
@@ -284,7 +284,7 @@ describe("peers over gRPC", () => {
     const two = await start(2n);
     await one.seen.until(() => one.seen.events.includes("connected 2") && one.seen.known.has(2n));
     expect((await two.transport.describe({ id: 1n, urls: [`http://127.0.0.1:${portBase + 1}`] })).met).toEqual([
-      { id: 2n, incarnation: 2_000n },
+      { id: 2n, incarnation: 2_000n, mountPoints: [] },
     ]);
     await two.transport.stop();
     await one.seen.until(() => one.seen.events.includes("gone 2"));

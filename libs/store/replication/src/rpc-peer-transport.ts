@@ -155,6 +155,10 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
     return this.#links.get(to)?.send(messages) ?? this.#guests.send(to, messages);
   }
 
+  reportApplied(index: number): void {
+    for (const link of this.#links.values()) link.reportApplied(index);
+  }
+
   reaches(peer: MemberId): boolean {
     return this.#links.get(peer)?.isConnected ?? false;
   }
@@ -233,6 +237,7 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
         }
         countReceived ??= peerSeries(this.#bytes.received, "From", from);
         countReceived(frame.frameBytes);
+        if (frame.appliedIndex > 0) handler.onApplied?.(from, frame.appliedIndex);
         if (frame.messages.length > 0)
           handler.onMessages(
             from,
@@ -256,11 +261,10 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
       });
       throw new RpcError(rpcStatus.failedPrecondition, "cluster or member id mismatch");
     }
-    if (!(await handler.onGreeting(memberId, greeting.incarnation, greeting.avoidsLeadership)))
-      throw new RpcError(
-        rpcStatus.dataLoss,
-        "the member's data directory was lost or replaced: remove the member and add it again",
-      );
+    if (!(await handler.onGreeting(memberId, greeting.incarnation, greeting)))
+      throw new RpcError(rpcStatus.dataLoss, "the member's data directory was lost or replaced");
+    if (greeting.lastIndex !== undefined && handler.isOlderCopy?.(memberId, greeting.lastIndex) === true)
+      throw new RpcError(rpcStatus.outOfRange, "the member's log ends before entries that it has applied");
     this.#noteBoot(memberId, bootId);
     return memberId;
   }

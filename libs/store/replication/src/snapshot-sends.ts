@@ -23,7 +23,7 @@ export class SnapshotSends {
   }
 
   /** Sends a snapshot in the background. If one is under way, its outcome also answers this request. */
-  start(to: MemberId): void {
+  start(to: MemberId, { isRequested = false }: { readonly isRequested?: boolean } = {}): void {
     if (this.#pending.has(to)) return;
     this.#pending.add(to);
     const { options, raft } = this.#member.parts;
@@ -36,7 +36,7 @@ export class SnapshotSends {
     scope.run("raft-image", async () => {
       try {
         const request = await transport.prepareSnapshot?.(to);
-        const isWanted = raft.view().role === "leader" && !scope.stopped;
+        const isWanted = (isRequested || raft.view().role === "leader") && !scope.stopped;
         if (isWanted) await this.#takeAndSend(to, request);
         report(isWanted);
       } catch (error) {

@@ -1,11 +1,13 @@
 // The WAL of a member that is not running: what it holds beyond the state machine, and its removal.
 import type { Disk } from "@keelson/ports";
-import { type LogOwner, parseSegmentName } from "@keelson/wal";
+import { type LogOwner, parseSegmentName, sectorBytes, segmentOwner } from "@keelson/wal";
 import type { CommittedEntry } from "./contract.ts";
 import type { Member } from "./member.ts";
 import { readCommitted } from "./read-committed.ts";
 import { requireStateMatchesLog, restoreMember } from "./restore.ts";
 import { WalFiles } from "./wal-files.ts";
+
+const withoutLog = { members: [], confIndex: 0, incarnation: 1n, keptIncarnation: undefined };
 
 export interface StoppedMemberOptions {
   readonly disk: Disk;
@@ -30,12 +32,41 @@ export async function readStoppedMember(options: StoppedMemberOptions): Promise<
   // The size of a segment matters only to a writer.
   const log = await new WalFiles(disk, directory, 0).recover(owner);
   requireStateMatchesLog(log, appliedIndex);
-  const withoutLog = { members: [], confIndex: 0, incarnation: 1n, keptIncarnation: undefined };
   const restored = restoreMember(log, appliedIndex, withoutLog);
   const lastIndex = restored.snapshot.index + restored.entries.length;
   const unapplied = restored.entries.filter(({ index }) => index > appliedIndex);
   const { committed, members } = readCommitted(unapplied, { ...restored, mark: new Uint8Array(0) });
   return { committed, members, confIndex: Math.max(restored.confIndex, lastIndex) };
+}
+
+export interface StoppedLog {
+  /** The log begins after this index. */
+  readonly startIndex: number;
+  /** The entries that are known to be committed. */
+  readonly committed: readonly CommittedEntry[];
+  /** The members after those entries. */
+  readonly members: readonly Member[];
+}
+
+/** The log of a member whose state is lost. Writes nothing. Throws AppError `wal.damaged` or `wal.foreign`. */
+export async function readStoppedLog(options: Omit<StoppedMemberOptions, "appliedIndex">): Promise<StoppedLog> {
+  const log = await new WalFiles(options.disk, options.directory, 0).recover(options.owner);
+  const restored = restoreMember(log, log.start.index, withoutLog);
+  const known = restored.entries.filter(({ index }) => index <= restored.hardState.commit);
+  const { committed, members } = readCommitted(known, { ...restored, mark: new Uint8Array(0) });
+  return { startIndex: log.start.index, committed, members };
+}
+
+/** The member that the first intact segment head names; undefined if there is none. */
+export async function readLogOwner(disk: Disk, directory: string): Promise<LogOwner | undefined> {
+  for (const name of (await disk.exists(directory)) ? await disk.list(directory) : []) {
+    const sequence = parseSegmentName(name);
+    if (sequence === undefined) continue;
+    const file = await disk.open(`${directory}/${name}`, { readOnly: true });
+    const owner = segmentOwner(await file.read(0, sectorBytes).finally(() => file.close()), sequence);
+    if (owner !== undefined) return owner;
+  }
+  return undefined;
 }
 
 /** Removes the segments, and no other file of the directory. Durable when it resolves. */

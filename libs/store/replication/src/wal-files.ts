@@ -17,7 +17,6 @@ import {
 } from "@keelson/wal";
 import { isDiskFull } from "./disk-space.ts";
 import { zeroFillBytes } from "./limits.ts";
-import { hexId } from "./member.ts";
 
 const copySuffix = ".broken";
 
@@ -50,22 +49,17 @@ export class WalFiles {
       ahead?.catch(() => undefined); // the error surfaces where it is awaited
       const report = recovery.feed(sequence, bytes);
       if (bytes.length === this.#segmentBytes) this.#unused.add(sequence);
-      if (report !== undefined) throw this.#unusable(report, owner);
+      if (report !== undefined) throw this.#unusable(report);
     }
     const result = recovery.finish();
-    if (result.kind === "damaged") throw this.#unusable(result.report, owner);
+    if (result.kind === "damaged") throw this.#unusable(result.report);
     for (const { sequence } of result.log.segments) this.#unused.delete(sequence);
     return result.log;
   }
 
-  /** The error for a damage report, with advice for the operator. */
-  #unusable(report: DamageReport, owner: LogOwner): AppError {
+  #unusable(report: DamageReport): AppError {
     const what = `${this.#directory}: ${describeDamage(report)}`;
-    const details = { ...report };
-    if (!isLoss(report)) return new AppError("wal.foreign", what, { details });
-    const member = hexId(owner.memberId);
-    const advice = `member ${member} may have acknowledged the lost entries and must not be restarted with this data: replace it (keelson store member replace ${member} PEER-URL), then start it with an empty directory`;
-    return new AppError("wal.damaged", `${what}; ${advice}`, { details });
+    return new AppError(isLoss(report) ? "wal.damaged" : "wal.foreign", what, { details: { ...report } });
   }
 
   /**

@@ -106,12 +106,12 @@ class Network implements MemoryPeerNetwork {
     const present = (): boolean => this.#ends.get(id) === mine && this.#ends.get(other) === theirs;
     this.#later(async () => {
       if (!present()) return;
-      const known = await theirs.handler.onGreeting(id, mine.identity.incarnation, mine.identity.avoidsLeadership);
-      const knows = await mine.handler.onGreeting(other, theirs.identity.incarnation, theirs.identity.avoidsLeadership);
+      const known = await theirs.handler.onGreeting(id, mine.identity.incarnation, mine.identity);
+      const knows = await mine.handler.onGreeting(other, theirs.identity.incarnation, theirs.identity);
       this.#later(() => {
         if (!present()) return;
-        if (!known) mine.handler.onDisowned(other);
-        if (!knows) theirs.handler.onDisowned(id);
+        if (!known) mine.handler.onDisowned(other, "other-directory");
+        if (!knows) theirs.handler.onDisowned(id, "other-directory");
         if (!known || !knows) return;
         theirs.handler.onConnected(id);
         mine.handler.onConnected(other);

@@ -1,4 +1,4 @@
-// The reasons why a WAL cannot be used. Each one stops the member from starting; none is repaired automatically.
+// The reasons why a WAL cannot be used. Each one stops the member from starting, until it is repaired.
 
 export type DamageReport =
   /** Corruption: data that was already synced fails its checks. */

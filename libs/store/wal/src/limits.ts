@@ -10,3 +10,5 @@ export const walBatchRecordsMax = 0xffff;
 export const walBatchBytesMax = 8 << 20;
 /** What a disk writes atomically. A crash leaves whole sectors old or new. */
 export const sectorBytes = 512;
+/** A damaged WAL that lacks more entries than this is not mended. Each is fetched by a call of its own. */
+export const salvagedEntriesMax = 2_000;

@@ -6,7 +6,7 @@
 //                                               otherwise corruption.
 import { type Header, decodeHeader, hasPayload, headerBytes, recordBytes, type SegmentBytes } from "./record.ts";
 import { sectorBytes } from "./limits.ts";
-import { readRecord, type WalRecord } from "./wal-record.ts";
+import { readRecord, type SegmentHead, type WalRecord } from "./wal-record.ts";
 
 /** Where the readable part ended. */
 export interface BatchPosition {
@@ -30,13 +30,13 @@ export interface SegmentScan {
   readonly unused: boolean;
 }
 
-/** Scans a segment's bytes; `before` is where the previous segment ended. */
-export function scanSegment(bytes: Uint8Array, segment: number, before: BatchPosition): SegmentScan {
+/** Scans a segment's bytes from an offset on; `before` is where the previous records ended. */
+export function scanSegment(bytes: Uint8Array, segment: number, before: BatchPosition, from = 0): SegmentScan {
   const records: WalRecord[] = [];
   const source: SegmentBytes = { segment, bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };
   let last = before;
   let lastBatchOffset = 0;
-  let offset = 0;
+  let offset = from;
   const done = (end: ScanEnd): SegmentScan => ({ records, end, last, lastBatchOffset, unused: false });
   if (isZero(bytes, 0, bytes.length)) return { ...done({ kind: "clean", offset: 0 }), unused: true };
   while (offset + headerBytes <= bytes.length) {
@@ -56,6 +56,12 @@ export function scanSegment(bytes: Uint8Array, segment: number, before: BatchPos
     offset += recordBytes(header.length);
   }
   return done({ kind: "clean", offset });
+}
+
+/** The IDs in the head record with which `bytes` begin; undefined if it is damaged. */
+export function segmentOwner(bytes: Uint8Array, segment: number): SegmentHead | undefined {
+  const [first] = scanSegment(bytes, segment, { batch: 0, remaining: 0 }).records;
+  return first?.kind === "segment-head" ? first : undefined;
 }
 
 interface Damage {

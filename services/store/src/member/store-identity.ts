@@ -2,7 +2,7 @@
 import { decodeBase64, encodeBase64 } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
 import { writeAtomically } from "@keelson/process";
-import { confOfMembers, decodeLogMark, encodeLogMark, hexId, type Member } from "@keelson/replication";
+import { checkedJson, confOfMembers, decodeLogMark, encodeLogMark, hexId, type Member } from "@keelson/replication";
 import { clusterId, memberId } from "./member-ids.ts";
 
 export type StoreIdentity = {
@@ -51,8 +51,7 @@ export async function writeIdentity(disk: Disk, path: string, identity: StoreIde
   const { clusterId, memberId, name } = identity;
   const fields = { version: identityVersion, clusterId: hexId(clusterId), memberId: hexId(memberId), name };
   const forced = identity.isForced === true ? { forced: true } : {};
-  const json = JSON.stringify({ ...fields, ...joinedField(identity), ...forced });
-  await writeAtomically(disk, { path, text: `${json}\n` });
+  await writeAtomically(disk, { path, text: checkedJson({ ...fields, ...joinedField(identity), ...forced }) });
 }
 
 /** The membership at the time of the join, which the flags cannot reproduce. Needed until the member has a WAL. */

@@ -15,6 +15,7 @@ import {
   type RaftGroupConfig,
   type RaftStatus,
 } from "@keelson/replication";
+import type { ValueRepairs } from "../repair/value-repairs.ts";
 import { Admission } from "./admission/admission.ts";
 import { createStoreStateMachine } from "./apply-loop.ts";
 import { MemberArchive } from "./archive/member-archive.ts";
@@ -75,6 +76,10 @@ export type StoreNodeOptions = {
   /** Whether the common name of a verified client certificate authenticates a user. */
   readonly certificateUsers: boolean;
   readonly onFatal: (error: unknown) => void;
+  /** Without it, a damaged value is fatal like other damage. */
+  readonly valueRepairs?: Pick<ValueRepairs, "found" | "tolerating" | "claim"> | undefined;
+  /** Removes the files that repairs have set aside, because they may have erased values. */
+  readonly removeDamagedFiles?: () => Promise<void>;
   /** The cluster has removed this member. */
   readonly onRemoved?: () => void;
 };
@@ -125,7 +130,8 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   const timeoutMs = requestTimeoutBaseMs + 2 * raft.electionMs;
   const random32 = (): number => options.entropy.bytes(4).reduce((value, byte) => value * 256 + byte, 0);
   await checkBeforeConversion(storage, options.disk, raft);
-  const state = await openState({ ...options, onDamage: options.onFatal }, logger);
+  const onDamage = options.valueRepairs?.found ?? options.onFatal;
+  const state = await openState({ ...options, onDamage }, logger);
   await purgeTables(state, options);
   const time = new ClusterClock({ monoMs: () => clock.monoMs(), appliedMs: () => state.clusterTimeMs });
   const proposer = new Proposer({ group: () => group, metrics, maxRequestBytes: options.maxRequestBytes, timeoutMs });

@@ -12,6 +12,7 @@ export function runWalPurgeLoop(node: StoreNode): void {
       const head = erasuresHead(state);
       // A purge begins a new segment, and on a full disk the WAL needs that as its reserve.
       if (head > purged && !node.diskFull() && (await group.purgeLog())) {
+        await options.removeDamagedFiles?.();
         state.logMaintenance.walPurged(head);
         purged = head;
       }

@@ -15,6 +15,7 @@ import type { LaneTicket } from "../member/admission/fair-lane.ts";
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb, storepb, v3electionpb, v3lockpb } from "@keelson/wire";
 
+import { readRepeatsMax } from "../repair/limits.ts";
 import { isDenial, isRead, authorizedMessages, serveAuthorized } from "./authorization.ts";
 import { reflectionMethods } from "./reflection.ts";
 import { type RpcMetrics, rpcMetricsOf } from "./rpc-metrics.ts";
@@ -108,10 +109,19 @@ function guardedUnary(node: StoreNode, path: string, { rpcMetrics, slow, inner }
         }
       }
       return await serveAuthorized(node, { path, request, context }, inner);
-    } catch (error) {
-      code = codeOf(error);
-      failure = messageOf(error);
-      throw error;
+    } catch (first) {
+      try {
+        const isRepeatable = isRead(path) || isReadOnly(path, request);
+        return await afterRepair(
+          node,
+          first,
+          isRepeatable ? () => serveAuthorized(node, { path, request, context }, inner) : undefined,
+        );
+      } catch (error) {
+        code = codeOf(error);
+        failure = messageOf(error);
+        throw error;
+      }
     } finally {
       if (enteredCost > 0) gate?.lane.leaveUnnamed(enteredCost);
       if (ticket !== undefined) gate?.lane.leave(ticket);
@@ -132,12 +142,36 @@ function guardedStream(node: StoreNode, path: string, { rpcMetrics, slow, inner 
       if (context.cancelled) throw toRpcError(loopErrors.callerGone);
       await inner(await authorizedMessages(node, { path, requests, context }), sink, context);
     } catch (error) {
-      code = codeOf(error);
-      throw error;
+      const reported = node.options.valueRepairs?.claim(error) === undefined ? error : damagedValue();
+      code = codeOf(reported);
+      throw reported;
     } finally {
       rpcMetrics.handled(code, slow.now() - sinceMs);
     }
   };
+}
+
+/** Throws the error, unless it is a damaged value that gets repaired. Then the read is repeated. */
+async function afterRepair<Response>(
+  node: StoreNode,
+  error: unknown,
+  repeat: (() => Promise<Response>) | undefined,
+): Promise<Response> {
+  for (let repeats = 0, last = error; ; repeats++) {
+    const repair = node.options.valueRepairs?.claim(last);
+    if (repair === undefined) throw last;
+    if (repeat === undefined || repeats >= readRepeatsMax || !(await repair)) throw damagedValue();
+    try {
+      return await repeat();
+    } catch (next) {
+      last = next;
+    }
+  }
+}
+
+/** Clients try another member. */
+function damagedValue(): RpcError {
+  return new RpcError(rpcStatus.unavailable, "a value is damaged on this member");
 }
 
 function admit(node: StoreNode, path: string, request: unknown): void {

@@ -73,7 +73,7 @@ fixed(root, Auth.UserGrantRole, Auth.UserRevokeRole, Auth.RoleAdd, Auth.RoleList
 fixed(root, Auth.RoleGrantPermission, Auth.RoleRevokePermission);
 fixed(root, storepb.Backup.ReadLog, storepb.Backup.ReadAuth);
 fixed(root, storepb.Replicas.Add);
-fixed(user, storepb.Replicas.Status);
+fixed(user, storepb.Replicas.Status, storepb.Repairs.List);
 fixed({ kind: "handler" }, Watch.Watch);
 
 checked(KV.Range, "read", mayRead);

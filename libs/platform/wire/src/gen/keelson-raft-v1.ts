@@ -201,6 +201,7 @@ export const Description = {
 export type MetPeer = {
   readonly id: bigint;
   readonly incarnation: bigint;
+  readonly mountPoints: readonly string[];
 };
 
 export const MetPeer = {
@@ -213,6 +214,12 @@ export const MetPeer = {
       w.uint32(16);
       w.bigint64(m.incarnation);
     }
+    if (m.mountPoints !== undefined) {
+      for (const item of m.mountPoints) {
+        w.uint32(26);
+        w.string(item);
+      }
+    }
   },
   encode(message: Init<MetPeer>): Uint8Array {
     const w = new ByteWriter();
@@ -222,6 +229,7 @@ export const MetPeer = {
   read(r: ByteReader): MetPeer {
     let id: bigint = 0n;
     let incarnation: bigint = 0n;
+    let mountPoints: string[] = [];
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -233,11 +241,15 @@ export const MetPeer = {
           incarnation = r.biguint64();
           break;
         }
+        case 26: {
+          mountPoints.push(r.string());
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { id, incarnation };
+    return { id, incarnation, mountPoints };
   },
   decode(bytes: Uint8Array): MetPeer {
     return MetPeer.read(new ByteReader(bytes));
@@ -253,6 +265,8 @@ export type Greeting = {
   readonly incarnation: bigint;
   readonly peerUrls: readonly string[];
   readonly avoidsLeadership: boolean;
+  readonly lastIndex: number | undefined;
+  readonly mountPoints: readonly string[];
 };
 
 export const Greeting = {
@@ -287,6 +301,16 @@ export const Greeting = {
       w.uint32(56);
       w.bool(m.avoidsLeadership);
     }
+    if (m.lastIndex !== undefined) {
+      w.uint32(64);
+      w.int64(m.lastIndex);
+    }
+    if (m.mountPoints !== undefined) {
+      for (const item of m.mountPoints) {
+        w.uint32(74);
+        w.string(item);
+      }
+    }
   },
   encode(message: Init<Greeting>): Uint8Array {
     const w = new ByteWriter();
@@ -301,6 +325,8 @@ export const Greeting = {
     let incarnation: bigint = 0n;
     let peerUrls: string[] = [];
     let avoidsLeadership: boolean = false;
+    let lastIndex: number | undefined = undefined;
+    let mountPoints: string[] = [];
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -332,11 +358,19 @@ export const Greeting = {
           avoidsLeadership = r.bool();
           break;
         }
+        case 64: {
+          lastIndex = r.uint64();
+          break;
+        }
+        case 74: {
+          mountPoints.push(r.string());
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { clusterId, memberId, bootId, to, incarnation, peerUrls, avoidsLeadership };
+    return { clusterId, memberId, bootId, to, incarnation, peerUrls, avoidsLeadership, lastIndex, mountPoints };
   },
   decode(bytes: Uint8Array): Greeting {
     return Greeting.read(new ByteReader(bytes));
@@ -347,6 +381,7 @@ export const Greeting = {
 export type Frame = {
   readonly greeting: Greeting | undefined;
   readonly messages: readonly PeerMessage[];
+  readonly appliedIndex: number;
 };
 
 export const Frame = {
@@ -371,6 +406,10 @@ export const Frame = {
       };
       }
     }
+    if (m.appliedIndex !== undefined && m.appliedIndex !== 0) {
+      w.uint32(24);
+      w.int64(m.appliedIndex);
+    }
   },
   encode(message: Init<Frame>): Uint8Array {
     const w = new ByteWriter();
@@ -380,6 +419,7 @@ export const Frame = {
   read(r: ByteReader): Frame {
     let greeting: Greeting | undefined = undefined;
     let messages: PeerMessage[] = [];
+    let appliedIndex: number = 0;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -391,11 +431,15 @@ export const Frame = {
           messages.push(PeerMessage.read(r.nested()));
           break;
         }
+        case 24: {
+          appliedIndex = r.uint64();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { greeting, messages };
+    return { greeting, messages, appliedIndex };
   },
   decode(bytes: Uint8Array): Frame {
     return Frame.read(new ByteReader(bytes));

@@ -1757,6 +1757,632 @@ export const PendingErasure = {
 };
 
 
+export type ListRepairsRequest = {
+
+};
+
+export const ListRepairsRequest = {
+  write(_m: Init<ListRepairsRequest>, _w: ByteWriter): void {
+
+  },
+  encode(message: Init<ListRepairsRequest>): Uint8Array {
+    const w = new ByteWriter();
+    ListRepairsRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ListRepairsRequest {
+
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+
+        default:
+          r.skip(key);
+      }
+    }
+    return {  };
+  },
+  decode(bytes: Uint8Array): ListRepairsRequest {
+    return ListRepairsRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ListRepairsResponse = {
+  readonly name: string;
+  readonly repairs: readonly Repair[];
+};
+
+export const ListRepairsResponse = {
+  write(m: Init<ListRepairsResponse>, w: ByteWriter): void {
+    if (m.name !== undefined && m.name !== "") {
+      w.uint32(10);
+      w.string(m.name);
+    }
+    if (m.repairs !== undefined) {
+      for (const item of m.repairs) {
+        w.uint32(18);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        Repair.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+  },
+  encode(message: Init<ListRepairsResponse>): Uint8Array {
+    const w = new ByteWriter();
+    ListRepairsResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ListRepairsResponse {
+    let name: string = "";
+    let repairs: Repair[] = [];
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          name = r.string();
+          break;
+        }
+        case 18: {
+          repairs.push(Repair.read(r.nested()));
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { name, repairs };
+  },
+  decode(bytes: Uint8Array): ListRepairsResponse {
+    return ListRepairsResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type Repair = {
+  readonly kind: string;
+  readonly cause: string;
+  readonly atMs: number;
+};
+
+export const Repair = {
+  write(m: Init<Repair>, w: ByteWriter): void {
+    if (m.kind !== undefined && m.kind !== "") {
+      w.uint32(10);
+      w.string(m.kind);
+    }
+    if (m.cause !== undefined && m.cause !== "") {
+      w.uint32(18);
+      w.string(m.cause);
+    }
+    if (m.atMs !== undefined && m.atMs !== 0) {
+      w.uint32(24);
+      w.int64(m.atMs);
+    }
+  },
+  encode(message: Init<Repair>): Uint8Array {
+    const w = new ByteWriter();
+    Repair.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): Repair {
+    let kind: string = "";
+    let cause: string = "";
+    let atMs: number = 0;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          kind = r.string();
+          break;
+        }
+        case 18: {
+          cause = r.string();
+          break;
+        }
+        case 24: {
+          atMs = r.uint64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { kind, cause, atMs };
+  },
+  decode(bytes: Uint8Array): Repair {
+    return Repair.read(new ByteReader(bytes));
+  },
+};
+
+
+export type RejoinRequest = {
+  readonly clusterId: bigint;
+  readonly lostId: bigint;
+  readonly id: bigint;
+  readonly peerUrls: readonly string[];
+  readonly isLearner: boolean;
+  readonly token: string | undefined;
+};
+
+export const RejoinRequest = {
+  write(m: Init<RejoinRequest>, w: ByteWriter): void {
+    if (m.clusterId !== undefined && m.clusterId !== 0n) {
+      w.uint32(8);
+      w.bigint64(m.clusterId);
+    }
+    if (m.lostId !== undefined && m.lostId !== 0n) {
+      w.uint32(16);
+      w.bigint64(m.lostId);
+    }
+    if (m.id !== undefined && m.id !== 0n) {
+      w.uint32(24);
+      w.bigint64(m.id);
+    }
+    if (m.peerUrls !== undefined) {
+      for (const item of m.peerUrls) {
+        w.uint32(34);
+        w.string(item);
+      }
+    }
+    if (m.isLearner === true) {
+      w.uint32(40);
+      w.bool(m.isLearner);
+    }
+    if (m.token !== undefined) {
+      w.uint32(50);
+      w.string(m.token);
+    }
+  },
+  encode(message: Init<RejoinRequest>): Uint8Array {
+    const w = new ByteWriter();
+    RejoinRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): RejoinRequest {
+    let clusterId: bigint = 0n;
+    let lostId: bigint = 0n;
+    let id: bigint = 0n;
+    let peerUrls: string[] = [];
+    let isLearner: boolean = false;
+    let token: string | undefined = undefined;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          clusterId = r.biguint64();
+          break;
+        }
+        case 16: {
+          lostId = r.biguint64();
+          break;
+        }
+        case 24: {
+          id = r.biguint64();
+          break;
+        }
+        case 34: {
+          peerUrls.push(r.string());
+          break;
+        }
+        case 40: {
+          isLearner = r.bool();
+          break;
+        }
+        case 50: {
+          token = r.string();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { clusterId, lostId, id, peerUrls, isLearner, token };
+  },
+  decode(bytes: Uint8Array): RejoinRequest {
+    return RejoinRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type RejoinResponse = {
+
+};
+
+export const RejoinResponse = {
+  write(_m: Init<RejoinResponse>, _w: ByteWriter): void {
+
+  },
+  encode(message: Init<RejoinResponse>): Uint8Array {
+    const w = new ByteWriter();
+    RejoinResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): RejoinResponse {
+
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+
+        default:
+          r.skip(key);
+      }
+    }
+    return {  };
+  },
+  decode(bytes: Uint8Array): RejoinResponse {
+    return RejoinResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type IdentifyRequest = {
+
+};
+
+export const IdentifyRequest = {
+  write(_m: Init<IdentifyRequest>, _w: ByteWriter): void {
+
+  },
+  encode(message: Init<IdentifyRequest>): Uint8Array {
+    const w = new ByteWriter();
+    IdentifyRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): IdentifyRequest {
+
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+
+        default:
+          r.skip(key);
+      }
+    }
+    return {  };
+  },
+  decode(bytes: Uint8Array): IdentifyRequest {
+    return IdentifyRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type IdentifyResponse = {
+  readonly id: bigint;
+};
+
+export const IdentifyResponse = {
+  write(m: Init<IdentifyResponse>, w: ByteWriter): void {
+    if (m.id !== undefined && m.id !== 0n) {
+      w.uint32(8);
+      w.bigint64(m.id);
+    }
+  },
+  encode(message: Init<IdentifyResponse>): Uint8Array {
+    const w = new ByteWriter();
+    IdentifyResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): IdentifyResponse {
+    let id: bigint = 0n;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          id = r.biguint64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { id };
+  },
+  decode(bytes: Uint8Array): IdentifyResponse {
+    return IdentifyResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type SendSnapshotRequest = {
+  readonly clusterId: bigint;
+  readonly to: bigint;
+};
+
+export const SendSnapshotRequest = {
+  write(m: Init<SendSnapshotRequest>, w: ByteWriter): void {
+    if (m.clusterId !== undefined && m.clusterId !== 0n) {
+      w.uint32(8);
+      w.bigint64(m.clusterId);
+    }
+    if (m.to !== undefined && m.to !== 0n) {
+      w.uint32(16);
+      w.bigint64(m.to);
+    }
+  },
+  encode(message: Init<SendSnapshotRequest>): Uint8Array {
+    const w = new ByteWriter();
+    SendSnapshotRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): SendSnapshotRequest {
+    let clusterId: bigint = 0n;
+    let to: bigint = 0n;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          clusterId = r.biguint64();
+          break;
+        }
+        case 16: {
+          to = r.biguint64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { clusterId, to };
+  },
+  decode(bytes: Uint8Array): SendSnapshotRequest {
+    return SendSnapshotRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type SendSnapshotResponse = {
+
+};
+
+export const SendSnapshotResponse = {
+  write(_m: Init<SendSnapshotResponse>, _w: ByteWriter): void {
+
+  },
+  encode(message: Init<SendSnapshotResponse>): Uint8Array {
+    const w = new ByteWriter();
+    SendSnapshotResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): SendSnapshotResponse {
+
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+
+        default:
+          r.skip(key);
+      }
+    }
+    return {  };
+  },
+  decode(bytes: Uint8Array): SendSnapshotResponse {
+    return SendSnapshotResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ReadValueRequest = {
+  readonly clusterId: bigint;
+  readonly key: Uint8Array;
+  readonly modRevision: number;
+};
+
+export const ReadValueRequest = {
+  write(m: Init<ReadValueRequest>, w: ByteWriter): void {
+    if (m.clusterId !== undefined && m.clusterId !== 0n) {
+      w.uint32(8);
+      w.bigint64(m.clusterId);
+    }
+    if (m.key !== undefined && m.key.length > 0) {
+      w.uint32(18);
+      w.bytes(m.key);
+    }
+    if (m.modRevision !== undefined && m.modRevision !== 0) {
+      w.uint32(24);
+      w.int64(m.modRevision);
+    }
+  },
+  encode(message: Init<ReadValueRequest>): Uint8Array {
+    const w = new ByteWriter();
+    ReadValueRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ReadValueRequest {
+    let clusterId: bigint = 0n;
+    let keyValue: Uint8Array = emptyBytes;
+    let modRevision: number = 0;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          clusterId = r.biguint64();
+          break;
+        }
+        case 18: {
+          keyValue = r.bytes();
+          break;
+        }
+        case 24: {
+          modRevision = r.uint64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { clusterId, key: keyValue, modRevision };
+  },
+  decode(bytes: Uint8Array): ReadValueRequest {
+    return ReadValueRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ReadValueResponse = {
+  readonly value: Uint8Array;
+};
+
+export const ReadValueResponse = {
+  write(m: Init<ReadValueResponse>, w: ByteWriter): void {
+    if (m.value !== undefined && m.value.length > 0) {
+      w.uint32(10);
+      w.bytes(m.value);
+    }
+  },
+  encode(message: Init<ReadValueResponse>): Uint8Array {
+    const w = new ByteWriter();
+    ReadValueResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ReadValueResponse {
+    let value: Uint8Array = emptyBytes;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          value = r.bytes();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { value };
+  },
+  decode(bytes: Uint8Array): ReadValueResponse {
+    return ReadValueResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ReadEntryRequest = {
+  readonly clusterId: bigint;
+  readonly index: number;
+  readonly anchorIndex: number;
+  readonly anchorTerm: number;
+};
+
+export const ReadEntryRequest = {
+  write(m: Init<ReadEntryRequest>, w: ByteWriter): void {
+    if (m.clusterId !== undefined && m.clusterId !== 0n) {
+      w.uint32(8);
+      w.bigint64(m.clusterId);
+    }
+    if (m.index !== undefined && m.index !== 0) {
+      w.uint32(16);
+      w.int64(m.index);
+    }
+    if (m.anchorIndex !== undefined && m.anchorIndex !== 0) {
+      w.uint32(24);
+      w.int64(m.anchorIndex);
+    }
+    if (m.anchorTerm !== undefined && m.anchorTerm !== 0) {
+      w.uint32(32);
+      w.int64(m.anchorTerm);
+    }
+  },
+  encode(message: Init<ReadEntryRequest>): Uint8Array {
+    const w = new ByteWriter();
+    ReadEntryRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ReadEntryRequest {
+    let clusterId: bigint = 0n;
+    let index: number = 0;
+    let anchorIndex: number = 0;
+    let anchorTerm: number = 0;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          clusterId = r.biguint64();
+          break;
+        }
+        case 16: {
+          index = r.uint64();
+          break;
+        }
+        case 24: {
+          anchorIndex = r.uint64();
+          break;
+        }
+        case 32: {
+          anchorTerm = r.uint64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { clusterId, index, anchorIndex, anchorTerm };
+  },
+  decode(bytes: Uint8Array): ReadEntryRequest {
+    return ReadEntryRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ReadEntryResponse = {
+  readonly term: number;
+  readonly kind: number;
+  readonly data: Uint8Array;
+};
+
+export const ReadEntryResponse = {
+  write(m: Init<ReadEntryResponse>, w: ByteWriter): void {
+    if (m.term !== undefined && m.term !== 0) {
+      w.uint32(8);
+      w.int64(m.term);
+    }
+    if (m.kind !== undefined && m.kind !== 0) {
+      w.uint32(16);
+      w.uint32(m.kind);
+    }
+    if (m.data !== undefined && m.data.length > 0) {
+      w.uint32(26);
+      w.bytes(m.data);
+    }
+  },
+  encode(message: Init<ReadEntryResponse>): Uint8Array {
+    const w = new ByteWriter();
+    ReadEntryResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ReadEntryResponse {
+    let term: number = 0;
+    let kind: number = 0;
+    let data: Uint8Array = emptyBytes;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          term = r.uint64();
+          break;
+        }
+        case 16: {
+          kind = r.uint32();
+          break;
+        }
+        case 26: {
+          data = r.bytes();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { term, kind, data };
+  },
+  decode(bytes: Uint8Array): ReadEntryResponse {
+    return ReadEntryResponse.read(new ByteReader(bytes));
+  },
+};
+
+
 export type AddReplicaRequest = {
   readonly peerUrls: readonly string[];
 };
@@ -4694,6 +5320,68 @@ export const History = {
     encodeResponse: ErasureResponse.encode,
     decodeResponse: ErasureResponse.decode,
   } satisfies RpcMethod<ErasureRequest, ErasureResponse> as RpcMethod<ErasureRequest, ErasureResponse>,
+};
+
+
+export const Repairs = {
+  List: {
+    path: "/keelson.store.v1.Repairs/List",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: ListRepairsRequest.encode,
+    decodeRequest: ListRepairsRequest.decode,
+    encodeResponse: ListRepairsResponse.encode,
+    decodeResponse: ListRepairsResponse.decode,
+  } satisfies RpcMethod<ListRepairsRequest, ListRepairsResponse> as RpcMethod<ListRepairsRequest, ListRepairsResponse>,
+};
+
+
+export const PeerRepair = {
+  Rejoin: {
+    path: "/keelson.store.v1.PeerRepair/Rejoin",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: RejoinRequest.encode,
+    decodeRequest: RejoinRequest.decode,
+    encodeResponse: RejoinResponse.encode,
+    decodeResponse: RejoinResponse.decode,
+  } satisfies RpcMethod<RejoinRequest, RejoinResponse> as RpcMethod<RejoinRequest, RejoinResponse>,
+  Identify: {
+    path: "/keelson.store.v1.PeerRepair/Identify",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: IdentifyRequest.encode,
+    decodeRequest: IdentifyRequest.decode,
+    encodeResponse: IdentifyResponse.encode,
+    decodeResponse: IdentifyResponse.decode,
+  } satisfies RpcMethod<IdentifyRequest, IdentifyResponse> as RpcMethod<IdentifyRequest, IdentifyResponse>,
+  SendSnapshot: {
+    path: "/keelson.store.v1.PeerRepair/SendSnapshot",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: SendSnapshotRequest.encode,
+    decodeRequest: SendSnapshotRequest.decode,
+    encodeResponse: SendSnapshotResponse.encode,
+    decodeResponse: SendSnapshotResponse.decode,
+  } satisfies RpcMethod<SendSnapshotRequest, SendSnapshotResponse> as RpcMethod<SendSnapshotRequest, SendSnapshotResponse>,
+  ReadValue: {
+    path: "/keelson.store.v1.PeerRepair/ReadValue",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: ReadValueRequest.encode,
+    decodeRequest: ReadValueRequest.decode,
+    encodeResponse: ReadValueResponse.encode,
+    decodeResponse: ReadValueResponse.decode,
+  } satisfies RpcMethod<ReadValueRequest, ReadValueResponse> as RpcMethod<ReadValueRequest, ReadValueResponse>,
+  ReadEntry: {
+    path: "/keelson.store.v1.PeerRepair/ReadEntry",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: ReadEntryRequest.encode,
+    decodeRequest: ReadEntryRequest.decode,
+    encodeResponse: ReadEntryResponse.encode,
+    decodeResponse: ReadEntryResponse.decode,
+  } satisfies RpcMethod<ReadEntryRequest, ReadEntryResponse> as RpcMethod<ReadEntryRequest, ReadEntryResponse>,
 };
 
 

@@ -1,0 +1,18 @@
+// A checksum for the small JSON files of a data directory. It is one more field, which release 0.8.0 neither writes nor reads.
+import { crc32c, utf8 } from "@keelson/base";
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** The text of a file with these fields and their checksum. */
+export function checkedJson(fields: Fields): string {
+  return `${JSON.stringify({ ...fields, checksum: checksumOf(fields) })}\n`;
+}
+
+/** False for a file without a checksum. */
+export function hasWrongChecksum({ checksum, ...fields }: Fields): boolean {
+  return checksum !== undefined && checksum !== checksumOf(fields);
+}
+
+function checksumOf(fields: Fields): number {
+  return crc32c(utf8(JSON.stringify(fields)));
+}
