@@ -12,6 +12,7 @@ import { assemble } from "./assemble.ts";
 import { type EndpointReconciler, startEndpointReconciler } from "./bootstrap/endpoints.ts";
 import { holdIdentityLease } from "./bootstrap/identity-lease.ts";
 import { retryStartStep } from "./bootstrap/retry-start-step.ts";
+import { recordStoreRepairs } from "./bootstrap/store-repair-events.ts";
 import { bootstrapSystem } from "./bootstrap/system-objects.ts";
 import { feedCache } from "./cache/feeder.ts";
 import { indexByNode } from "./cache/index-by-node.ts";
@@ -108,6 +109,8 @@ export function createApiserverService(
       }
       if (config.protocols.reconcilesEndpoints) endpoints = startEndpointReconciler(running.server, world.scope);
       if (config.holdsLease === true) world.scope.run("lease", (scope) => holdIdentityLease(running.server, scope));
+      if (running.server.store.repairs !== undefined)
+        world.scope.run("store-repairs", (scope) => recordStoreRepairs(running.server, scope));
       publishComponentMetrics(running.server, secrets.serving);
     },
     extraStopMs: shutdownDelayMs,

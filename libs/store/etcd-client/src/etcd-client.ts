@@ -6,6 +6,7 @@ import { etcdserverpb } from "@keelson/wire";
 import { autoSync } from "./auto-sync.ts";
 import { type Attempt, type ChannelRotation, Endpoints, type EndpointsOptions } from "./endpoints.ts";
 import { createStoreHistory, type StoreHistory } from "./store-history.ts";
+import { type MemberRepair, memberRepairs } from "./member-repairs.ts";
 import { type MemberStatus, memberStatuses } from "./member-status.ts";
 import {
   deliverWatch,
@@ -73,6 +74,8 @@ export interface EtcdClient extends ConditionalWrites {
   readonly history?: StoreHistory;
   /** The store's members and their state. Undefined for a store without members. */
   readonly members?: () => Promise<readonly MemberStatus[]>;
+  /** The recent repairs of the members' files. Undefined for a store without members. */
+  readonly repairs?: () => Promise<readonly MemberRepair[]>;
   /** For externally managed streams: a channel to the next member on each call. */
   rotation(): ChannelRotation;
   close(): void;
@@ -146,6 +149,7 @@ export function createEtcdClient(options: EtcdClientOptions): ConnectedEtcdClien
       return asked;
     },
     members: () => memberStatuses(endpoints.channels()),
+    repairs: () => memberRepairs(endpoints.channels()),
     rotation: () => endpoints.rotation(),
     close: () => endpoints.close(),
   };

@@ -10,6 +10,7 @@ export {
   type StoreRange,
   type StoreRangeOptions,
 } from "./etcd-client.ts";
+export type { MemberRepair } from "./member-repairs.ts";
 export type { MemberStatus } from "./member-status.ts";
 export { BalancedChannel } from "./members/balanced-channel.ts";
 export type { Credentials } from "./members/login.ts";
