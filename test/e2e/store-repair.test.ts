@@ -64,6 +64,15 @@ describe("one damaged member", { timeout: 120_000 }, () => {
     expect(globSync(cluster.path(1, "wal/damaged/*.wal"))).not.toEqual([]);
   });
 
+  test("that runs writes a new WAL in place of a deleted one, and keeps its ID", async () => {
+    const id = await cluster.idOf(1);
+    rmSync(must(globSync(cluster.path(1, wal)).sort()[0], "a segment"));
+    await expect.poll(() => existsSync(cluster.path(1, "repairs.json")), patiently).toBe(true);
+    await cluster.whileStopped([1], () => undefined);
+    expect(await cluster.repaired()).toEqual([["log"], [], []]);
+    expect(await cluster.idOf(1)).toBe(id);
+  });
+
   test("that is put back to an older copy does not vote, even if no leader has seen the difference", async () => {
     const { store } = cluster;
     const copy = `${cluster.path(2)}.copy`;

@@ -6,6 +6,7 @@ import type { Clock, Disk, Entropy, FlushTime, Scope, Telemetry } from "@keelson
 import type { Member, MemberChange, MemberId } from "./member.ts";
 import type { LoggedEntry } from "./mend-wal.ts";
 import type { PeerTransport } from "./peer-transport.ts";
+import type { WalDamage } from "./wal-scrub.ts";
 
 /** An entry that a quorum holds. `payload` is empty unless `kind` is `command`. */
 export interface CommittedEntry {
@@ -198,6 +199,8 @@ export interface RaftGroup {
    * them. Any other follower that lacks them gets a snapshot. Resolves with false if the member stops first.
    */
   purgeLog(): Promise<boolean>;
+  /** One step of reading the WAL back. `purgeLog` removes the damage that it finds. Rejects with the disk's errors. */
+  checkLog(): Promise<WalDamage | undefined>;
   status(): RaftStatus;
   /** `status().leader` without allocation. */
   readonly leader: MemberId | undefined;

@@ -119,6 +119,8 @@ export const repeatedAckMs = 20;
 export const walBufferBytesMax = 1 << 20;
 /** Zeros are written in pieces of this size when a segment is prepared. */
 export const zeroFillBytes = 1 << 20;
+/** How much of the WAL one step of its scrub reads. */
+export const walScrubBytes = 1 << 20;
 /** The records in one batch of a mended WAL. */
 export const mendBatchRecords = 64;
 /** Delay before a write that found the disk full is repeated. */

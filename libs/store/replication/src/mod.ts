@@ -19,6 +19,7 @@ export type { PeerChannels } from "./rpc-peer-transport.ts";
 export { createRpcPeerTransport } from "./rpc-peer-transport.ts";
 export { dialTargetOf, parseStoreUrl, type StoreUrl } from "./store-url.ts";
 export { confOfMembers, decodeLogMark, encodeLogMark } from "./membership.ts";
+export type { WalDamage } from "./wal-scrub.ts";
 export { WalWriter, openWal } from "./wal-writer.ts";
 export { isReplica, isReplicaId, memberIdFrom } from "./replica-id.ts";
 export { checkedJson, hasWrongChecksum } from "./checked-json.ts";

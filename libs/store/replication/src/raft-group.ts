@@ -35,6 +35,7 @@ import { peerAddress, type PeerHandler } from "./peer-transport.ts";
 import { type MemberParts, RaftMember } from "./raft-member.ts";
 import { ReadTracker } from "./read-tracker.ts";
 import { requireStateMatchesLog, restoreMember } from "./restore.ts";
+import type { WalDamage } from "./wal-scrub.ts";
 import { openWal } from "./wal-writer.ts";
 
 /**
@@ -280,6 +281,10 @@ class Group implements RaftGroup {
 
   purgeLog(): Promise<boolean> {
     return this.#compaction.purge();
+  }
+
+  checkLog(): Promise<WalDamage | undefined> {
+    return this.#parts.wal.scrub.step();
   }
 
   status(): RaftStatus {

@@ -18,6 +18,7 @@ import {
 import { isDiskFull, SpaceWaiter } from "./disk-space.ts";
 import { walBufferBytesMax } from "./limits.ts";
 import { WalFiles } from "./wal-files.ts";
+import { WalScrub } from "./wal-scrub.ts";
 
 export interface WalOptions {
   readonly disk: Disk;
@@ -51,6 +52,7 @@ interface Waiting {
 }
 
 export class WalWriter {
+  readonly scrub: WalScrub;
   readonly #options: WalOptions;
   readonly #files: WalFiles;
   readonly #queue = new Deque<Waiting>();
@@ -58,7 +60,7 @@ export class WalWriter {
   readonly #space: SpaceWaiter;
   readonly #segmentBytes: number;
   readonly #batchBytesMax: number;
-  #segments: { sequence: number; lastEntryIndex: number }[];
+  #segments: { sequence: number; lastEntryIndex: number; endOffset: number }[];
   #file: DiskFile | undefined;
   #offset = 0;
   #batch: number;
@@ -79,6 +81,7 @@ export class WalWriter {
   constructor(options: WalOptions, files: WalFiles, recovered: RecoveredLog) {
     this.#options = options;
     this.#files = files;
+    this.scrub = new WalScrub(options.disk, options.directory, () => this.#segments);
     this.#space = new SpaceWaiter(options.clock);
     this.#segmentBytes = options.segmentBytes ?? walSegmentBytes;
     this.#batchBytesMax = Math.min(walBatchBytesMax, this.#segmentBytes / 2);
@@ -257,6 +260,7 @@ export class WalWriter {
     const bytes = encodeBatch(records, place, { batch: this.#batch++, buffer: this.#buffer });
     await this.#space.run(() => file.writeDurably(bytes, this.#offset));
     this.#offset += bytes.length;
+    segment.endOffset = this.#offset;
     for (const record of records) {
       if (record.type === entryType) segment.lastEntryIndex = Math.max(segment.lastEntryIndex, record.index);
     }
@@ -266,7 +270,7 @@ export class WalWriter {
   async #startSegment(sequence: number, records: readonly RawRecord[]): Promise<void> {
     this.#file = await this.#space.run(() => this.#files.next(sequence));
     this.#offset = 0;
-    this.#segments.push({ sequence, lastEntryIndex: 0 });
+    this.#segments.push({ sequence, lastEntryIndex: 0, endOffset: 0 });
     const head = toRaw({ kind: "segment-head", ...this.#options.owner });
     await this.#writeHere([head, this.#hardState, this.#mark, ...this.#restoring, ...records]);
   }

@@ -7,7 +7,7 @@ export { batchBytes, encodeBatch } from "./record.ts";
 export type { LogOwner, RecoveredLog, WalTail } from "./recover.ts";
 export { LogRecovery } from "./recover.ts";
 export { LogSalvage, type SalvagedLog } from "./salvage.ts";
-export { segmentOwner } from "./scan.ts";
+export { segmentOwner, soundPrefix } from "./scan.ts";
 export { parseSegmentName, segmentName } from "./segment-name.ts";
 export type { EntryRecord, MarkRecord, WalRecord } from "./wal-record.ts";
 export { toRaw } from "./wal-record.ts";

@@ -109,14 +109,16 @@ export type SegmentBytes = {
   readonly bytes: Uint8Array;
   /** A view of `bytes`. */
   readonly view: DataView;
+  /** Where `bytes` begin in the segment, if they are only a piece of it. */
+  readonly base?: number;
 };
 
 /** The header at an offset of a segment, or undefined when none is valid there. */
-export function decodeHeader({ segment, bytes, view }: SegmentBytes, at: number): Header | undefined {
+export function decodeHeader({ segment, bytes, view, base = 0 }: SegmentBytes, at: number): Header | undefined {
   if (at + headerBytes > bytes.length) return undefined;
   const type = bytes[at] as number;
   if (type < 1 || type > highestType || bytes[at + 1] !== formatVersion) return undefined;
-  if (view.getUint32(at + 36, true) !== headerCrc(bytes, at, segment, at)) return undefined;
+  if (view.getUint32(at + 36, true) !== headerCrc(bytes, at, segment, base + at)) return undefined;
   return {
     type: type as RecordType,
     remaining: view.getUint16(at + 2, true),

@@ -8,6 +8,8 @@ export interface SegmentInfo {
   readonly sequence: number;
   /** Highest entry index written in it, 0 when none. */
   readonly lastEntryIndex: number;
+  /** Where its valid records end. */
+  readonly endOffset: number;
 }
 
 /** Where the next batch goes. */
@@ -82,7 +84,7 @@ export class LogRecovery {
       if (record.kind === "entry") lastEntryIndex = Math.max(lastEntryIndex, record.index);
     }
     this.#last = scan.last;
-    this.#segments.push({ sequence, lastEntryIndex });
+    this.#segments.push({ sequence, lastEntryIndex, endOffset: scan.end.offset });
     if (scan.end.kind === "rot") {
       const { offset, header, why } = scan.end;
       return { kind: "rot", segment: sequence, offset, index: header?.index, why };

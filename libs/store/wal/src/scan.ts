@@ -4,7 +4,15 @@
 //   followed by a record of a LATER batch     → it was synced: corruption. Never truncate.
 //   followed by nothing or by its OWN batch   → a torn write if whole sectors of it are missing (zero),
 //                                               otherwise corruption.
-import { type Header, decodeHeader, hasPayload, headerBytes, recordBytes, type SegmentBytes } from "./record.ts";
+import {
+  type Header,
+  decodeHeader,
+  hasPayload,
+  headerBytes,
+  type Place,
+  recordBytes,
+  type SegmentBytes,
+} from "./record.ts";
 import { sectorBytes } from "./limits.ts";
 import { readRecord, type SegmentHead, type WalRecord } from "./wal-record.ts";
 
@@ -62,6 +70,24 @@ export function scanSegment(bytes: Uint8Array, segment: number, before: BatchPos
 export function segmentOwner(bytes: Uint8Array, segment: number): SegmentHead | undefined {
   const [first] = scanSegment(bytes, segment, { batch: 0, remaining: 0 }).records;
   return first?.kind === "segment-head" ? first : undefined;
+}
+
+/**
+ * The length of the valid records with which a piece of a segment begins. `nextBytes` is the size of the next record, or of
+ * its header, if the piece ends within that. Otherwise what follows is invalid.
+ */
+export function soundPrefix(
+  bytes: Uint8Array,
+  { segment, offset: base }: Place,
+): { readonly bytes: number; readonly nextBytes: number | undefined } {
+  const source = { segment, bytes, base, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };
+  for (let at = 0; ;) {
+    const header = decodeHeader(source, at);
+    const size = recordBytes(header?.length ?? 0);
+    if (at + size > bytes.length) return { bytes: at, nextBytes: size };
+    if (header === undefined || !hasPayload(source, at, header)) return { bytes: at, nextBytes: undefined };
+    at += size;
+  }
 }
 
 interface Damage {

@@ -28,6 +28,9 @@ export const peersListenMs = 1_500;
 /** The most peer URLs that are taken from such calls. */
 export const callersMax = 64;
 
+/** The pause between two steps of the WAL's scrub. */
+export const walScrubMs = 3_000;
+
 /** Reads wait this long for a damaged value to be fetched. */
 export const valueWaitMs = 2_000;
 /** How often one read is repeated because it has met a damaged value. */

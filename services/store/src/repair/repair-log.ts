@@ -44,7 +44,7 @@ async function mendSmallFile({ world, config, note, setAside, record }: RepairPa
   const isOther = ({ id }: { readonly id: bigint }): boolean => id === owner?.memberId && id !== first.memberId;
   if (owner === undefined || first.initialMembers.some(isOther)) return false;
   await record("log");
-  await setAside.copy(identityFile, identityFile);
+  await setAside.copy(`${config.dataDir}/${identityFile}`, identityFile);
   const { clusterId, memberId } = owner;
   await writeIdentity(world.disk, `${config.dataDir}/${identityFile}`, { ...first, clusterId, memberId });
   return true;

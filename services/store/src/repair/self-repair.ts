@@ -6,10 +6,10 @@
 //   damage                       repair                                     file
 //   a value                      fetched, mostly without a restart          value-repairs.ts
 //   the database                 replayed or received, while it votes       repair-database.ts
-//   a record of the WAL          fetched                                    repair-log.ts
+//   a record of the WAL          fetched; or dropped, while it runs         repair-log.ts, wal-scrub-loop.ts
 //   more of the WAL, or all      it returns as a new member                 rejoin.ts
 import { AppError, must } from "@keelson/base";
-import { type DamageError, type OwnedScope, type RpcRegistration, unary } from "@keelson/ports";
+import { type OwnedScope, type RpcRegistration, unary } from "@keelson/ports";
 import { writeAtomically } from "@keelson/process";
 import type { PeerChannels } from "@keelson/replication";
 import { storepb } from "@keelson/wire";
@@ -29,6 +29,7 @@ import { repairLog } from "./repair-log.ts";
 import type { RepairParts } from "./repair-parts.ts";
 import { SetAside } from "./set-aside.ts";
 import { ValueRepairs } from "./value-repairs.ts";
+import { describeWalDamage, scrubWal, type WalRepairs } from "./wal-scrub-loop.ts";
 
 export class SelfRepair {
   readonly values: ValueRepairs;
@@ -56,8 +57,8 @@ export class SelfRepair {
       onFatal: this.onFatal,
       leaveNote: (error) => this.#leaveNote(noteOf(error, { isLasting: true })),
       removeNote: () => removeNote(disk, config.dataDir),
-      begin: (error) => this.#beginValues(error),
-      record: (error) => this.#recordValues(error),
+      begin: ({ file, message }) => this.#begin("value", { path: `${config.dataDir}/${file}`, cause: message }),
+      record: ({ message }) => this.#end("value", message),
     });
     const repairing = telemetry.metrics.gauge(
       "keelson_store_repairing",
@@ -113,6 +114,12 @@ export class SelfRepair {
       while (!scope.stopped && this.values.tolerating(() => steps.next().done !== true)) await admission.turns.next();
     };
     this.values.run(sources, { findNeighbours, flush: () => flushIfItFits(options.storage) });
+    const walRepairs: WalRepairs = {
+      begin: (damage) => this.#begin("log", { path: damage.path, cause: describeWalDamage(damage) }),
+      record: (damage) => this.#end("log", describeWalDamage(damage)),
+    };
+    // In the member's scope, because only the member's stop ends a purge that waits for a leader.
+    if (this.#world.repair !== undefined) options.scope.run("wal-scrub", (own) => scrubWal(node, own, walRepairs));
     scope.run("set-aside", () => this.#limitSetAside(node));
     // A new member's state is empty, and has no users either. Unlike one that a person has added, it has clients already.
     const last = this.#history.repairs.findLast(({ kind }) => kind === "member");
@@ -195,15 +202,16 @@ export class SelfRepair {
     await this.#history.record(kind, cause);
   }
 
-  async #beginValues(error: DamageError): Promise<void> {
-    await this.#history.admit("value");
-    this.#world.telemetry.logger.log("warn", "repairing this member", { kind: "value", cause: error.message });
-    await this.setAside.copy(error.file, "values.dat");
+  /** For a repair while the member serves. */
+  async #begin(kind: RepairKind, { path, cause }: { readonly path: string; readonly cause: string }): Promise<void> {
+    await this.#history.admit(kind);
+    this.#world.telemetry.logger.log("warn", "repairing this member", { kind, cause });
+    await this.setAside.copy(path, kind);
   }
 
-  async #recordValues({ message: cause }: DamageError): Promise<void> {
-    await this.#history.record("value", cause);
-    this.#world.telemetry.logger.log("warn", "repaired this member", { kind: "value", cause });
+  async #end(kind: RepairKind, cause: string): Promise<void> {
+    await this.#history.record(kind, cause);
+    this.#world.telemetry.logger.log("warn", "repaired this member", { kind, cause });
   }
 
   /** Returns false if there is no repair to try. */

@@ -1,5 +1,5 @@
 // Keeps damaged files as evidence, in `damaged/` of the data directory and of the WAL's. Each directory holds one copy of a
-// name: the database, the archive, the WAL, and the last file that had a damaged value. Nothing reads them again.
+// name: the database, the archive, the WAL, and the last file that was mended in place. Nothing reads them again.
 import { archiveDirectory } from "@keelson/archive";
 import type { Disk } from "@keelson/ports";
 import { isDiskFull, peerRecordsFile } from "@keelson/replication";
@@ -51,10 +51,9 @@ export class SetAside {
     await this.#move(this.#dataDir, ["data", archiveDirectory, progressFile]);
   }
 
-  /** Copies a small file that is about to be replaced. `file` is relative to the data directory. A full disk does without. */
-  async copy(file: string, name: string): Promise<void> {
+  /** Copies a small file that is about to be replaced. A full disk does without. */
+  async copy(from: string, name: string): Promise<void> {
     const disk = this.#disk;
-    const from = `${this.#dataDir}/${file}`;
     const place = `${this.#dataDir}/${setAsideDirectory}`;
     if (!(await disk.exists(from))) return;
     try {
