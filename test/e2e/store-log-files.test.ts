@@ -73,7 +73,7 @@ test.skipIf(!mayMount)("a conversion survives kills and a full disk", { timeout:
   expect(await restartedHash(earlier)).toBe(hash);
 });
 
-test("space comes back, erased values leave the files, and damage ends the member", { timeout: 300_000 }, async () => {
+test("space comes back, erased values leave the files, and damage is not served", { timeout: 300_000 }, async () => {
   const { store, put, restartedHash, filesWith } = await start();
   await put("secret", utf8("leaked before a compaction"));
   let revision = 0;
@@ -107,12 +107,13 @@ test("space comes back, erased values leave the files, and damage ends the membe
   const bytes = readFileSync(path);
   bytes.write("T", bytes.indexOf("the current value"));
   writeFileSync(path, bytes);
+  store.expectRepairs();
   store.spawn(1);
   await store.ready();
-  await retried(() => store.channel(1).unary(KV.Range, { key: utf8("kept 0") }));
   await expect(store.channel(1).unary(KV.Range, { key: utf8("secret") })).rejects.toMatchObject({ status: 14 });
-  expect(await store.ended(1)).toBe(1);
+  expect((await store.channel(1).unary(KV.Range, { key: utf8("kept 0") })).count).toBe(1);
   expect(store.logOf(1)).toContain("has a wrong checksum");
+  await store.kill(1, "SIGTERM");
 
   rmSync(path);
   store.spawn(1);
@@ -130,15 +131,13 @@ test(
     await store.kill(1, "SIGTERM");
     const path = must(filesWith("the past value")[0], "a file has the value");
     writeFileSync(path, readFileSync(path, "latin1").replace("the past value", "The past value"), "latin1");
+    store.expectRepairs();
     store.spawn(1);
     await store.ready();
     await expect(retried(() => store.channel(1).unary(KV.Range, { key: past.key }))).resolves.toBeDefined();
     await expect(store.channel(1).unary(KV.Range, past)).rejects.toMatchObject({ status: 14 });
-    expect(await store.ended(1)).toBe(1);
-    expect(store.logOf(1)).toContain("a compaction keeps every current key");
+    expect(store.logOf(1)).toContain("put or delete that key, and compact");
 
-    store.spawn(1);
-    await store.ready();
     await store.channel(1).unary(KV.Compact, { revision: await put("any", utf8("write")), physical: true });
     await store.channel(1).unary(Maintenance.Defragment, {}); // this reads every entry of that file
     await restartedHash();

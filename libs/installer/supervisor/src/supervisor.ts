@@ -149,7 +149,7 @@ export function startingPids(states: readonly ProcessState[]): readonly (number 
 
 /** Errors that a restart does not fix. It is retried a few times, since a lock may belong to a process that is exiting. */
 const permanentFailure =
-  /\((store\.(newer-data|foreign-data|bad-initial-cluster|other-format)|storage\.damaged|raft\.state-mismatch|dir\.(locked|unusable)|disk\.full)\)$/;
+  /\((store\.(newer-data|foreign-data|bad-initial-cluster|other-format|identity-(damaged|missing)|not-mounted|disk-failing)|storage\.damaged|raft\.state-mismatch|dir\.(locked|unusable)|disk\.full)\)$/;
 const startsBeforeGivingUp = 3;
 
 function refusesData({ lastExit = "", restarts }: ProcessState): boolean {
