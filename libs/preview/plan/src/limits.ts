@@ -31,6 +31,8 @@ export const evictionSpreadMs = 40;
 export const evictionRetryMs = 5_000;
 /** From the loss of a node to its status Unknown: the default of --node-monitor-grace-period. */
 export const nodeGraceMs = 50_000;
+/** The same where other nodes confirm the loss. */
+export const confirmedLossMs = 6_000;
 /** How long a pod takes to become ready, without the initial delay of its probes, and to stop. */
 export const podStartMs = 2_000;
 export const podStopMs = 1_000;

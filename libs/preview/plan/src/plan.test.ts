@@ -1,5 +1,5 @@
 // Proves what plans report for a cluster in memory, and that they leave it alone.
-import { type JsonObject, type JsonValue, resources } from "@keelson/api";
+import { fenceAnnotations, type JsonObject, type JsonValue, podNetworkReadyReason, resources } from "@keelson/api";
 import { concatBytes, text, utf8 } from "@keelson/base";
 import { describe, expect, test } from "vitest";
 import {
@@ -91,6 +91,38 @@ describe("a control plane of three", async () => {
     const cluster = await clusterOf(first, controlPlane("cp-2", "leader", [{ name: "cp-3", address: "", storeRole }]));
     expect((await plan(cluster, lose)).consequences.some(({ reason }) => reason === "control-plane-lost")).toBe(isLost);
   });
+});
+
+test("where nodes witness a loss, pods are replaced within seconds, and a fenced StatefulSet's too", async () => {
+  const conditions = [
+    { type: "Ready", status: "True" },
+    { type: "NetworkUnavailable", status: "False", reason: podNetworkReadyReason },
+  ];
+  const witnessing = [node("a", "east"), node("b", "west"), node("c", "west")].map((one) =>
+    patched(one, { status: { conditions } }),
+  );
+  const stateful = (name: string): Manifest =>
+    manifest("apps/v1 StatefulSet", name, {
+      spec: { serviceName: name, selector: { matchLabels: { app: name } }, template: template(name, preferringEast) },
+    });
+  const workloads = [deployment("web", 1, preferringEast), stateful("fenced"), stateful("plain")];
+  const cluster = await startMemoryCluster([
+    ...witnessing,
+    ...workloads,
+    ...["web", "fenced", "plain"].map((name) => service(name)),
+  ]);
+  const pod = await cluster.client.get(resources.pods, "default/fenced-0");
+  const lease = {
+    pods: [{ uid: pod.ok ? pod.object.metadata.uid : "", ips: [] }],
+    witnesses: ["b", "c"].map((name) => ({ name, address: "192.0.2.1" })),
+  };
+  const annotations = { [fenceAnnotations.lease]: JSON.stringify(lease) };
+  await cluster.client.patch(resources.nodes, "a", { metadata: { annotations } }, { type: "merge" });
+  const { outages } = await plan(cluster, { kind: "lose", selector: "a" });
+  const seconds = Object.fromEntries(outages.map(({ object, seconds: one = Infinity }) => [object.name, one]));
+  expect(seconds["web"]).toBeLessThan(15);
+  expect(seconds["fenced"]).toBeLessThan(20);
+  expect(seconds["plain"]).toBe(Infinity);
 });
 
 async function plan(cluster: MemoryCluster, change: Change, { send = cluster.send, runs = 1 } = {}): Promise<Report> {

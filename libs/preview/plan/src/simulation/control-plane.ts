@@ -26,6 +26,8 @@ const controllerNeeds: Readonly<Record<string, readonly ResourceType[]>> = {
   "root-ca-certificate-publisher": [resources.configmaps],
   "node-lifecycle": [nodes],
   "taint-eviction": [nodes],
+  "lost-node-eviction": [nodes, claims, volumes, resources.deployments, resources.replicasets],
+  "node-fence": [nodes, claims, volumes],
   "pod-garbage-collector": [nodes],
   "persistentvolume-binder": [claims, volumes, resources.storageclasses],
   "persistentvolume-protection": [claims, volumes],

@@ -1,13 +1,24 @@
 // Stands in for the kubelets of a copy. A new pod becomes ready and runs for ever, unless something in the API keeps it
 // from starting. A copied pod that is failing goes on failing, and so do new pods from the same template.
-import { formatTime, keyOf, type Node, numberToAddress, parseTime, type Pod, resources } from "@keelson/api";
+import {
+  formatTime,
+  keyOf,
+  type Node,
+  numberToAddress,
+  parseTime,
+  type Pod,
+  resources,
+  unreachableCondition,
+  unreachableReasons,
+} from "@keelson/api";
 import { isActive, isReady } from "@keelson/controllers";
 import { statusOfRun } from "@keelson/service-hollow";
 import type { Snapshot } from "../cluster/snapshot.ts";
 import { templateIdOf } from "../grading/moment.ts";
-import { nodeGraceMs, podRetryMs, podStartMs, podStopMs, startingMsMax } from "../limits.ts";
+import { confirmedLossMs, nodeGraceMs, podRetryMs, podStartMs, podStopMs, startingMsMax } from "../limits.ts";
 import type { Copy } from "./copy.ts";
 import { obstacleOf, podsByMountedClaim } from "./pod-obstacles.ts";
+import { consentToFences, hasWitness } from "./witnesses.ts";
 
 const { pods, nodes } = resources;
 /** From the range that is reserved for benchmarks, so that no copied pod has one of them. */
@@ -47,13 +58,17 @@ export class Kubelets {
     });
   }
 
-  /** Their kubelets stop at once. The status that the node lifecycle controller would write follows after its grace period. */
+  /** Their kubelets stop at once. Their status follows when other nodes have confirmed the loss, or else after the grace period. */
   async lose(names: ReadonlySet<string>): Promise<void> {
     const { client, clock } = this.#copy;
     for (const name of names) this.#lost.add(name);
-    await clock.advance(nodeGraceMs);
+    const isConfirmed = hasWitness(this.#copy, names);
+    consentToFences(this.#copy, names);
+    await clock.advance(isConfirmed ? confirmedLossMs : nodeGraceMs);
     const lastTransitionTime = formatTime(clock.wallMs());
-    const conditions = [{ type: "Ready", status: "Unknown", reason: "NodeStatusUnknown", lastTransitionTime }];
+    const verdict = { type: unreachableCondition, status: "True", reason: unreachableReasons.lost, lastTransitionTime };
+    const silence = { type: "Ready", status: "Unknown", reason: "NodeStatusUnknown", lastTransitionTime };
+    const conditions = isConfirmed ? [silence, verdict] : [silence];
     for (const name of names)
       await client.patch(nodes, name, { status: { conditions } }, { type: "strategic", subresource: "status" });
   }
