@@ -10,7 +10,7 @@ import { writeWhole } from "@keelson/adapters/whole-file";
 import { AppError } from "@keelson/base";
 import type { MachineFiles } from "../files.ts";
 import { readState, releasesFolder } from "../releases/selection.ts";
-import { hostPrograms, systemctl } from "./host-programs.ts";
+import { hostPrograms, outputOf } from "./host-programs.ts";
 import { isHostItself } from "./owns-host.ts";
 import { hasSystemd } from "./service.ts";
 
@@ -62,10 +62,9 @@ export async function reboot(files: MachineFiles, id: string, command: string | 
   writeWhole(bootMarker(files), markerText(id));
   record(false);
   try {
-    if (command === undefined) await systemctl("reboot");
-    const failure = command === undefined ? undefined : await runCommand(command);
+    const failure = await runCommand(command ?? "systemctl reboot");
     // The shutdown may be what has ended the command.
-    if (command === undefined || (await isShuttingDown(files))) await awaitShutdown();
+    if ((command === undefined && failure === undefined) || (await isShuttingDown(files))) await awaitShutdown();
     if (failure !== undefined)
       throw new AppError("machine.command", `the command ${failure}; its output is in ${files.layout.log("apply")}`);
     record(true);
@@ -89,6 +88,9 @@ async function runCommand(command: string): Promise<string | undefined> {
 async function isShuttingDown(files: MachineFiles): Promise<boolean> {
   if (!runsUnderSystemd(files)) return false;
   if (existsSync("/run/systemd/shutdown/scheduled")) return true;
+  // While a program delays the shutdown with an inhibitor lock, only logind knows of it.
+  const logind = ["org.freedesktop.login1", "/org/freedesktop/login1", "org.freedesktop.login1.Manager"];
+  if ((await outputOf("busctl", "get-property", ...logind, "PreparingForShutdown"))?.trim() === "b true") return true;
   // It exits with an error in every state but "running", and prints nothing once systemd no longer answers.
   const { stdout } = await hostPrograms.run("systemctl", ["is-system-running"]);
   return ["stopping", ""].includes(stdout.trim());

@@ -8,13 +8,13 @@ import type { AgentContext, RunningTask } from "../task.ts";
 import { rolloutPorts } from "./rollout-ports.ts";
 import { readRollout } from "./rollout-store.ts";
 
-/** The task is repeated after this, and reports what it waits for. */
+/** The task is repeated after this. */
 const healthyLimitMs = 300_000;
 
 export function finishOwnReboot({ files, settings, say }: AgentContext): RunningTask | undefined {
   const { name, role, address } = settings;
   if (role !== "control-plane") return undefined;
-  return repeat("finish keelson reboot --all", async () => {
+  const task = repeat("finish keelson reboot --all", async () => {
     const id = rebootedFor(files);
     if (
       id !== undefined &&
@@ -25,4 +25,6 @@ export function finishOwnReboot({ files, settings, say }: AgentContext): Running
     }
     return { againMs: undefined };
   });
+  // A reboot that stays unfinished is reported as the problem `Rollout`.
+  return { stop: task.stop };
 }
