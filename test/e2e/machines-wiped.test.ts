@@ -7,7 +7,7 @@ import type { ClusterStatus } from "@keelson/machine";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { awaitAnswers, deployApplication, podsOf } from "../fixtures/machines/application.ts";
 import { Lab, outputOf } from "../fixtures/machines/lab.ts";
-import { MachineLab } from "../fixtures/machines/machine-lab.ts";
+import { type LabMachine, MachineLab } from "../fixtures/machines/machine-lab.ts";
 import { eventually, keelson, onPath, runCommand } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
@@ -108,6 +108,34 @@ describe.skipIf(whyNoMachine() !== undefined)("three control planes and a worker
     expect(await memberIdOf("cp-2")).toBe(before);
   });
 });
+
+test.skipIf(!onPath("kubectl"))(
+  "a store-only machine and a standby return in their roles",
+  { timeout: 600_000 },
+  async () => {
+    const lab = new MachineLab("127.9.132");
+    const machines = ["cp-1", "cp-2", "third-3", "standby-4"].map((name) => lab.machine(name));
+    const [first, second, third, standby] = machines as [LabMachine, LabMachine, LabMachine, LabMachine];
+    onTestFinished(() => lab.close(machines));
+    const { controlPlane } = await lab.init(first);
+    await lab.join(second, controlPlane);
+    const place = ["--root", third.root, "--apiserver-advertise-address", third.address, "--node-name", third.name];
+    outputOf(await keelson(...controlPlane.split(" ").slice(1), ...place, "--store-only"), []);
+    await lab.join(standby, controlPlane, "--standby");
+    const status = async (): Promise<string> => (await keelson("status", "--kubeconfig", first.kubeconfig)).out;
+
+    lab.powerCut(third, standby);
+    await expect.poll(status, patience).toMatch(/down: third-3/);
+    for (const machine of [third, standby]) {
+      await runCommand("rm", ["-rf", machine.dataDir]);
+      lab.boot(machine);
+    }
+    const own = async (): Promise<string> => (await keelson("status", "--data-dir", standby.dataDir)).out;
+    await expect.poll(own, patience).toMatch(/store +ready +replica/);
+    await expect.poll(status, patience).toMatch(/third-3 +store .* follower +all ready[^]*\(2 of 3 needed\), 3 up/);
+    expect((await status()).match(/^third-3 /gm)).toHaveLength(1);
+  },
+);
 
 test.skipIf(!onPath("kubectl"))("a lone control plane waits for a backup", { timeout: 600_000 }, async () => {
   const lab = new MachineLab("127.9.131");
