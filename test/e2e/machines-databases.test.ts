@@ -5,10 +5,12 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { tryReadText } from "@keelson/adapters/node";
+import { createPrng } from "@keelson/base";
 import { afterAll, beforeAll, describe, expect, onTestFailed, onTestFinished, test } from "vitest";
 import { Lab, outputOf } from "../fixtures/machines/lab.ts";
 import { NetworkDisks, whyNoNetworkDisks } from "../fixtures/machines/network-disk.ts";
 import { type Commit, RowWriter } from "../fixtures/machines/row-writer.ts";
+import { faults } from "./failover/faults.ts";
 import { eventually, onPath } from "./local-cluster.ts";
 import { buildPostgresImage, postgresImage, postgresPrograms } from "./nodes/postgres-image.ts";
 import { whyNoMachine } from "./offline-machine.ts";
@@ -31,37 +33,6 @@ const say = (line: string): void => void process.stdout.write(`${line}\n`);
 let lab: Lab;
 let disks: NetworkDisks;
 
-type Fault = {
-  readonly name: string;
-  readonly inject: (machine: string) => Promise<unknown>;
-  readonly heal: (machine: string) => Promise<unknown>;
-};
-
-const powerCut: Fault = {
-  name: "power cut",
-  inject: async (machine) => {
-    // The cable first, so that no closed socket tells the others.
-    await lab.runOutside(["ip", "link", "set", lab.link(machine), "down"]);
-    await lab.act("cut", machine);
-  },
-  heal: async (machine) => {
-    await lab.act("boot", machine);
-    await disks.startPlugin(machine, by);
-    await lab.awaitProcesses(machine);
-  },
-};
-
-/** From the other machines only: the clients and the storage server still reach it. */
-const partition: Fault = {
-  name: "partition",
-  inject: (machine) => {
-    const rules = `iifname ${lab.link(machine)} drop; oifname ${lab.link(machine)} drop;`;
-    const table = `table bridge cut { chain forward { type filter hook forward priority 0; ${rules} }; }\n`;
-    return lab.runOutside(["nft", "-f", "-"], table);
-  },
-  heal: () => lab.runOutside(["nft", "delete", "table", "bridge", "cut"]),
-};
-
 describe.skipIf(obstacle !== undefined)("a database", { timeout: 3_000_000 }, () => {
   beforeAll(async () => {
     lab = new Lab();
@@ -82,23 +53,22 @@ describe.skipIf(obstacle !== undefined)("a database", { timeout: 3_000_000 }, ()
     await disks.create("db", by, 256);
     const psql = await deploy(onNetworkStorage, "postgres");
     const writer = startWriter("row", psql, 2_000);
-    for (const fault of [powerCut, partition]) {
+    for (const fault of ["power cut", "partition"] as const) {
       const seconds: number[] = [];
       for (let i = 1; i <= faultsOfEachKind; i++) {
         const { node, address } = await podOf("app=postgres");
         await awaitCommits(writer, ({ server }) => server === address);
         const startedMs = performance.now();
-        await fault.inject(node);
+        const heal = await inject(fault, node);
         const first = await awaitCommits(writer, ({ server }) => server !== address);
         seconds.push((first.atMs - startedMs) / 1_000);
-        say(`${fault.name} ${i} of ${node}: commits again after ${seconds.at(-1)?.toFixed(1)} s`);
-        await fault.heal(node);
-        await awaitReturn(node);
+        say(`${fault} ${i} of ${node}: commits again after ${seconds.at(-1)?.toFixed(1)} s`);
+        await heal();
         expect(writer.commits.filter(({ server, atMs }) => server === address && atMs > first.atMs)).toEqual([]);
         expect(await lostCommits(psql, writer)).toEqual([]);
       }
       const sorted = seconds.toSorted((a, b) => a - b).map((one) => one.toFixed(1));
-      say(`${fault.name}: median ${sorted[sorted.length >> 1]} s, worst ${sorted.at(-1)} s of ${sorted.length}`);
+      say(`${fault}: median ${sorted[sorted.length >> 1]} s, worst ${sorted.at(-1)} s of ${sorted.length}`);
     }
     say(`${writer.commits.length} commits, none lost`);
   });
@@ -111,12 +81,11 @@ describe.skipIf(obstacle !== undefined)("a database", { timeout: 3_000_000 }, ()
     const writer = startWriter("row", psql, 2_000);
     await awaitCommits(writer, ({ server }) => server === address);
     const startedMs = performance.now();
-    await powerCut.inject(node);
+    const heal = await inject("power cut", node);
     const first = await awaitCommits(writer, ({ server }) => server !== address);
     say(`Patroni commits again after ${((first.atMs - startedMs) / 1_000).toFixed(1)} s`);
     expect(await lostCommits(psql, writer)).toEqual([]);
-    await powerCut.heal(node);
-    await awaitReturn(node);
+    await heal();
     await awaitReplica(psql);
   });
 
@@ -150,11 +119,10 @@ async function lateCommitsOfHungPrimary(annotations: object): Promise<readonly C
   const pids = outputOf(await lab.run(primary.node, [...task, "ps", primary.container]), task).match(/^\d+/gm) ?? [];
   for (const pid of pids) if (tryReadText(`/proc/${pid}/comm`) === "patroni\n") process.kill(Number(pid), "SIGSTOP");
   const startedMs = performance.now();
-  await partition.inject(primary.node);
+  const heal = await inject("partition", primary.node);
   const first = await awaitCommits(atNew, () => true);
   await sleep(3_000);
-  await partition.heal(primary.node);
-  await awaitReturn(primary.node);
+  await heal();
   await sleep(3_000);
   await lab.run(primary.node, [...task, "kill", "-s", "SIGKILL", primary.container]);
   const after = ({ atMs }: Commit): string => `${((atMs - startedMs) / 1_000).toFixed(1)} s`;
@@ -221,7 +189,17 @@ async function awaitReplica(psql: readonly string[]): Promise<void> {
   await expect.poll(() => query(psql, sql), patience).toEqual(["streaming"]);
 }
 
-/** Until the node can take a pod again. */
+/** In a partition, the clients and the storage server still reach the machine. The result heals it, until it can take a pod again. */
+async function inject(fault: "power cut" | "partition", machine: string): Promise<() => Promise<void>> {
+  const others = [by, ...workers].filter((name) => name !== machine);
+  const heal = await faults[fault].inject({ lab, machine, others, prng: createPrng(1) });
+  return async () => {
+    await heal();
+    if (fault === "power cut") await Promise.all([disks.startPlugin(machine, by), lab.awaitProcesses(machine)]);
+    await awaitReturn(machine);
+  };
+}
+
 async function awaitReturn(node: string): Promise<void> {
   const state = "jsonpath={.status.conditions[?(@.type=='Ready')].status}{.spec.taints}{.status.volumesInUse}";
   await expect.poll(() => lab.kubectl(by, "get", "node", node, "-o", state), patience).toBe("True");
