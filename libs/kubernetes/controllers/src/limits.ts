@@ -28,8 +28,10 @@ export const othersRecheckMs = 5_000;
 export const suspectAnswerMs = 2_000;
 /** A fault is at least this old when the control plane acts on it: the time that witnesses wait, less their leeway. */
 export const lossEvidenceMs = 3_000;
-/** How long the kubelet of a silent node that no witness misses has to withdraw a fence. */
-export const unreportedFenceMs = 10_000;
+/** How long a fence stands at least: if witnesses miss a node that has just fallen silent, and in any other case. */
+export const fencePatienceMs = { sudden: 300, otherwise: 10_000 } as const;
+/** A node has just fallen silent if its Lease is younger: a renewal period, the witnesses' wait and a change of leader. */
+export const suddenSilenceMaxMs = 25_000;
 /** How long a running pod's node has to declare it as fenced, before the pod is told that it will not fail over. */
 export const fenceDeclarationMs = 30_000;
 /** How often a pod that cannot be fenced is considered for the default failover again. */

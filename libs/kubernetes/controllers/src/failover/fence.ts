@@ -28,7 +28,7 @@ import {
   unreachableConditionOf,
   unreachableReasons,
 } from "@keelson/api";
-import { lossEvidenceMs, recheckMs, unreportedFenceMs } from "../limits.ts";
+import { fencePatienceMs, lossEvidenceMs, recheckMs, suddenSilenceMaxMs } from "../limits.ts";
 import { isNodeReady, isNodeUnknown, silentConditions } from "../nodelifecycle/plan.ts";
 import { nodeLeaseKey, nodeLeasePath } from "../nodeloss/testimony.ts";
 import { eventAbout } from "../shared/events.ts";
@@ -126,14 +126,21 @@ function planCompletion(view: ObjectView, node: Node, context: PlanContext & { r
       : { version, byMs: firstSeenMs(view, node, version) ?? monoMs };
   const memory: Observed = { ...observed, heartbeat };
   const expiredMs = heartbeat.byMs + fenceWaitMs;
-  // After an outage of the control plane every node is silent at first. One that nobody misses gets time to object.
-  const dueMs = Math.max(expiredMs, isMissed(node) ? 0 : observed.sinceMs + unreportedFenceMs);
+  const dueMs = Math.max(expiredMs, observed.sinceMs + patienceMs(node, observed.sinceMs - heartbeat.byMs));
   if (monoMs < dueMs) return { ...idlePlan(), memory, wakeAtMs: nowMs + dueMs - monoMs };
   return {
     steps: [[complete(node, { id: observed.id, phase: "fenced" }, nowMs)]],
     memory,
     why: "its lease has run out",
   };
+}
+
+/**
+ * How long a fence must stand before it is completed, so that a kubelet or a witness can object. Safety does not need that.
+ * After an outage of the control plane every node has long been silent, and the first reports about it are out of date.
+ */
+function patienceMs(node: Node, silentMs: number): number {
+  return isMissed(node) && silentMs < suddenSilenceMaxMs ? fencePatienceMs.sudden : fencePatienceMs.otherwise;
 }
 
 /** When the view got this version of the node's Lease, if it has it. */
