@@ -1,4 +1,4 @@
-// The worlds of `npm run sim`: the store alone, the whole cluster, the ledger, and recoveries. Each is loaded on demand.
+// The worlds of `npm run sim`: the store alone, the whole cluster, the ledger, failover, and recoveries. Each is loaded on demand.
 import type { LogLevel } from "@keelson/ports";
 import { missingDimensions } from "./dimensions.ts";
 import type { WorldResult } from "./run-world.ts";
@@ -41,6 +41,10 @@ const loaders = {
   ledger: async (): Promise<SimWorld> => {
     const { ledgerDimensions, runLedgerSeed } = await import("./ledger/run-ledger-seed.ts");
     return { run: runLedgerSeed, missing: (counts) => ledgerDimensions.filter((name) => !counts.has(name)) };
+  },
+  failover: async (): Promise<SimWorld> => {
+    const { failoverDimensions, runFailoverSeed } = await import("./failover/run-failover-seed.ts");
+    return { run: runFailoverSeed, missing: (counts) => failoverDimensions.filter((name) => !counts.has(name)) };
   },
   recoveries: async (): Promise<SimWorld> => {
     const { recoveryDimensions, runRecoverySeed } = await import("./recoveries/run-recovery-seed.ts");

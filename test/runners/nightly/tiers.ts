@@ -286,6 +286,13 @@ export const nightlyParts: readonly NightlyPart[] = [
     },
   ]),
   {
+    name: "failover-simulated",
+    minutes: 10,
+    summary: "two holders of a fenced identity never interleave: 2,000 fresh seeds, and the planted bugs",
+    runsSources: true,
+    commands: ({ seed }) => [freshSeeds("failover", seed), plantedBugs("failover")],
+  },
+  {
     name: "recoveries",
     minutes: 20,
     summary: "disasters and recoveries in a row: 2,000 fresh seeds in the simulator, and ten on real processes",

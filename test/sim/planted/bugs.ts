@@ -18,6 +18,7 @@ import {
 } from "../store/corners.ts";
 import { archiveBugs } from "./archive-bugs.ts";
 import { clusterBugs } from "./cluster-bugs.ts";
+import { failoverBugs } from "./failover-bugs.ts";
 import { ledgerBugs } from "./ledger-bugs.ts";
 import { lifecycleBugs } from "./lifecycle-bugs.ts";
 import { logBugs } from "./log-bugs.ts";
@@ -521,6 +522,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...archiveBugs,
   ...logBugs,
   ...clusterBugs,
+  ...failoverBugs,
   ...ledgerBugs,
   ...lifecycleBugs,
   ...rightsBugs,

@@ -102,8 +102,8 @@ const bugs: readonly ClusterBug[] = [
       // Bindings of a deposed scheduler would not get this far.
       {
         file: "services/apiserver/src/storage/fence.ts",
-        find: "if (header === undefined) return undefined;",
-        replace: 'if (header === undefined || header.startsWith("kube-system/kube-scheduler/")) return undefined;',
+        find: "if (header === undefined) return",
+        replace: 'if (header === undefined || header.startsWith("kube-system/kube-scheduler/")) return',
       },
     ],
     narrow: {

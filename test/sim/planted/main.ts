@@ -140,7 +140,7 @@ function runWith(
   control = false,
 ): Promise<Run> {
   const seedArgs = ["--seed", String(range.seed), "--seeds", String(range.seeds), "--once", "--first"];
-  const world = bug.finder === "cluster" || bug.finder === "ledger" ? ["--world", bug.finder] : [];
+  const world = ["cluster", "ledger", "failover"].includes(worldOf(bug)) ? ["--world", worldOf(bug)] : [];
   const narrow = ["--options", JSON.stringify(bug.narrow ?? {})];
   const args = [join(import.meta.dirname, "main.ts"), ...seedArgs, ...world, ...narrow];
   const env = {

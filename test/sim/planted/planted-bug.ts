@@ -1,5 +1,6 @@
 // A planted bug: patches of our source, and the simulator and options that should find it.
 import type { ClusterCorner } from "../cluster/corners.ts";
+import type { FailoverOptions } from "../failover/options.ts";
 import type { LedgerSimOptions } from "../ledger/options.ts";
 import type { LifecycleOptions } from "../lifecycle/run-model.ts";
 import type { ModelOptions } from "../raft/run-model.ts";
@@ -35,6 +36,8 @@ export type PlantedBug = Edit & {
     | { readonly finder: "cluster"; readonly narrow?: ClusterCorner }
     /** The ledger of `../ledger`. */
     | { readonly finder: "ledger"; readonly narrow?: Partial<LedgerSimOptions> }
+    /** The world of `../failover`. */
+    | { readonly finder: "failover"; readonly narrow?: Partial<FailoverOptions> }
     /** A judge of the history in `../../judges/history`. */
     | { readonly finder: HistoryJudge; readonly narrow?: object }
   );

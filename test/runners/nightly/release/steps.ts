@@ -52,6 +52,7 @@ export function releaseSteps(version: string): readonly ReleaseStep[] {
         simulation("cluster", seed),
         // Each seed runs once, as at night. A batch must produce every kind of event, which needs many seeds.
         [...simulation("ledger", seed), "--once"],
+        [...simulation("failover", seed), "--once"],
         [...simulation("recoveries", seed), "--once"],
         ["test/sim/lifecycle/main.ts", `--seed=${seed}`, "--seeds=4000"],
         ["test/judges/backup/judge/main.ts", `--seed=${seed}`, "--seeds=400"],
