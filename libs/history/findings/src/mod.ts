@@ -40,4 +40,5 @@ export { rootCertificates } from "./cluster/settings.ts";
 export { ReferenceGraph, type Use } from "./graph/reference-graph.ts";
 export { logBytesMax } from "./limits.ts";
 export { isMissingLog } from "./logs/lines.ts";
+export { hostOfVolume } from "./needs/lost-node.ts";
 export { presentable } from "./text.ts";

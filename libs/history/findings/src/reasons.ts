@@ -68,6 +68,7 @@ export type Reason =
   | "NodeSuspected"
   | "NodeRestarted"
   | "Cordoned"
+  | "OutOfService"
   | "KubeletStopped"
   | "RuntimeDown"
   | "NetworkPluginFailed"

@@ -9,7 +9,7 @@ import { quoteLengthMax, settingLengthMax } from "./limits.ts";
 export type SharedValues = Map<string, JsonValue>;
 
 const keptAnnotations =
-  /^(?:deployment\.kubernetes\.io\/revision|meta\.helm\.sh\/.*|volume\.(?:beta\.)?kubernetes\.io\/.*|kubectl\.kubernetes\.io\/default-container)$/;
+  /^(?:keelson\.dev\/(?:fence|failover)|deployment\.kubernetes\.io\/revision|meta\.helm\.sh\/.*|volume\.(?:beta\.)?kubernetes\.io\/.*|kubectl\.kubernetes\.io\/default-container)$/;
 
 /** The object without what no rule reads. A Secret keeps its keys, and loses its values. */
 export function strip(resource: ResourceRef, object: JsonObject, shared: SharedValues = new Map()): JsonObject {

@@ -13,7 +13,7 @@ import { referencesOf } from "../cluster/references.ts";
 import { timeAt } from "../cluster/times.ts";
 import { causesMax, deletionGraceMs } from "../limits.ts";
 import { type Context, type Problem, problemsAt, problemsOf, type Rule } from "../rule.ts";
-import { lostNodeAdvice } from "./node.ts";
+import { lostNodeAdvice } from "./lost-node.ts";
 import { operatorProblems } from "./operator.ts";
 
 /** The problem of an object that has a deletion timestamp. */

@@ -1,13 +1,12 @@
 // A node needs its kubelet, its container runtime, its network plug-in, and free memory and disk.
-import { conditionOf, controllerReference, fieldAt, type JsonValue, listAt, textAt } from "@keelson/api";
-import { shellWord } from "@keelson/base";
+import { conditionOf, fieldAt, type JsonValue, listAt, textAt } from "@keelson/api";
 import { warningsOf } from "../cluster/events.ts";
 import { builtinRef, type Found, type ObjectRef } from "../cluster/object-ref.ts";
-import { referencesOf } from "../cluster/references.ts";
 import { createdMs, timeAt } from "../cluster/times.ts";
 import { reactionGraceMs, startGraceMs } from "../limits.ts";
 import { type Context, isYoung, type Problem, type Rule } from "../rule.ts";
 import { isExpired } from "./control-plane.ts";
+import { leftoverTaint } from "./lost-node.ts";
 import { networkAgentProblems } from "./network-agents.ts";
 import { unreachableNode } from "./node-links.ts";
 
@@ -52,7 +51,7 @@ export const nodeProblems: Rule = (context, node) => {
         sinceMs: timeAt(condition, "lastTransitionTime"),
       };
     });
-  problems.push(...unreachableNode(context, node));
+  problems.push(...unreachableNode(context, node), ...leftoverTaint(node));
   if (fieldAt(object, "spec", "unschedulable") !== true) return problems;
   const field = { ref, path: "spec.unschedulable", value: "true" };
   return [...problems, { ref, reason: "Cordoned", summary: "is cordoned", severity: "intended", field }];
@@ -111,20 +110,4 @@ function stoppedKubelet(ref: ObjectRef): Problem {
 export function lacksOnlyNetwork({ object }: Found): boolean {
   const message = textAt(conditionOf(object, "Ready"), "message");
   return networkError.test(message) && !runtimeError.test(message);
-}
-
-/** How to free a pod that is not replaced, or whose volume is not released, while its node does not answer. */
-export function lostNodeAdvice({ cluster }: Context, { object }: Found): string | undefined {
-  const name = textAt(object, "spec", "nodeName");
-  const isLost =
-    textAt(conditionOf(cluster.get(builtinRef("nodes", "", name))?.object, "Ready"), "status") === "Unknown";
-  const isBound =
-    textAt(controllerReference(object), "kind") === "StatefulSet" ||
-    referencesOf(object).some(({ ref }) => ref.resource === "persistentvolumeclaims");
-  if (!isLost || !isBound) return undefined;
-  return (
-    "Only if the machine is powered off, free its pods and volumes with " +
-    `"kubectl taint node ${shellWord(name)} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute". ` +
-    "If it still runs, two pods may write to one volume. Remove the taint when the node is back."
-  );
 }

@@ -5,7 +5,8 @@ import { containerStatusesOf, isFinished, isPodHealthy, isReady } from "../clust
 import { createdMs, timeAt } from "../cluster/times.ts";
 import type { Rule } from "../rule.ts";
 import { containerProblem } from "./container.ts";
-import { lacksOnlyNetwork, lostNodeAdvice } from "./node.ts";
+import { lostNodeAdvice } from "./lost-node.ts";
+import { lacksOnlyNetwork } from "./node.ts";
 import { relapseProblems } from "./run.ts";
 import { schedulingProblem } from "./scheduling.ts";
 
@@ -24,7 +25,7 @@ export const podOwnProblems: Rule = (context, pod) => {
   const nodeRef = builtinRef("nodes", "", textAt(object, "spec", "nodeName"));
   if (isFinished(object))
     return [{ ...containerProblem(context, pod), sinceMs, endedMs: sinceMs ?? createdMs(object) }];
-  if (nodeRef.name === "") return [schedulingProblem(context, pod)];
+  if (nodeRef.name === "") return [{ ...schedulingProblem(context, pod), advice: lostNodeAdvice(context, pod) }];
   const node = context.cluster.get(nodeRef);
   const isOnHost = fieldAt(object, "spec", "hostNetwork") === true;
   if (node !== undefined && !isReady(node.object) && !(isOnHost && lacksOnlyNetwork(node)))

@@ -43,3 +43,6 @@ export const historyQueriesMax = 12;
 export const saidLengthMax = 500;
 /** Kinds that a sentence names. */
 export const namedKindsMax = 6;
+
+/** The different pieces of advice for one root cause. */
+export const advicesMax = 3;

@@ -3,6 +3,7 @@ import { type Evidence, type Finding, isProblem } from "@keelson/findings";
 import { type Change, displayName, isCustom, keyOfRef, resourceName } from "@keelson/history";
 import type { Verdict } from "../diagnosis/verdict.ts";
 import type { Effect, RootCause } from "./report.ts";
+import { advicesMax } from "./limits.ts";
 
 /** A root cause, and all findings that follow from it, the nearest first. */
 export type Chain = { readonly root: Finding; readonly effects: readonly Finding[] };
@@ -48,7 +49,9 @@ export function rootCausesOf(
     const symptom = effects.slice(0, 1).find((one) => !breaks.includes(one) && one.reason !== "PodsNotReady");
     const owners = new Map([first, ...others].map((chain) => [keyOfRef(chain.root.owner), chain.root.owner]));
     const statuses = joined.flatMap(([chain]) => (chain === undefined ? [] : statusOf(chain.root)));
-    const advice = [root, ...effects].find((one) => one.advice !== undefined)?.advice;
+    // The pods of one lost node can need different advice, and that for one would not help another.
+    const advices = [...new Set([root, ...effects].flatMap((one) => one.advice ?? []))].slice(0, advicesMax);
+    const advice = advices.length === 0 ? undefined : advices.join(" ");
     return {
       ...root,
       ...(advice !== undefined && { advice }),
