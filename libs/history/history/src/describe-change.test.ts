@@ -52,3 +52,9 @@ test.each([
       .join();
   expect(sorted(describeChange(before, after).text)).toBe(sorted(expected));
 });
+
+test("a machine's report is no change that a person looks for", () => {
+  const node = (key: string, value: string): JsonObject => pod({}, {}, { annotations: { [key]: value } });
+  const isReport = (key: string): boolean => describeChange(node(key, "a"), node(key, "b")).isReport;
+  expect(["keelson.dev/machine-report", "keelson.dev/fence"].map(isReport)).toEqual([true, false]);
+});

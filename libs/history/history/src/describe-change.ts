@@ -45,8 +45,9 @@ export function describeChange(before: JsonObject | undefined, after: JsonObject
   return jsonEqual(old, now) ? { text: "updated it without changes", isReport: true } : notable("reordered a list");
 }
 
-/** Annotations in which controllers count. */
-const counters = /^metadata\.annotations\["(?:deployment|endpoints)\.kubernetes\.io\//;
+/** Annotations in which controllers count, and those in which a Keelson node reports on itself. */
+const counters =
+  /^metadata\.annotations\["(?:(?:deployment|endpoints)\.kubernetes\.io\/|keelson\.dev\/(?:machine-report|fence-))/;
 
 const notable = (text: string): ChangeText => ({ text, isReport: false });
 
