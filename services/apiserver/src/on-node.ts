@@ -17,6 +17,7 @@ import {
   sha256Hex,
   type BaseWorld,
 } from "@keelson/adapters/node";
+import { readSocketJson } from "@keelson/adapters/socket-json";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { followAvoidedNodes } from "@keelson/avoided-nodes";
 import { must } from "@keelson/base";
@@ -30,6 +31,8 @@ import { ensureSelfSigned } from "./self-signed.ts";
 import { type ApiserverSecrets, type ApiserverService, createApiserverService } from "./service.ts";
 import { kubeletTls, liveTls, tlsOf } from "./tls.ts";
 import type { ApiserverWorld } from "./world.ts";
+
+const supervisorTimeoutMs = 3_000;
 
 export type ApiserverAdditions = {
   /** Replaces adapters. */
@@ -77,6 +80,7 @@ export async function createNodeApiserver(
   const { eventLog, logStore } = config;
   const usesNats = eventLog.servers.length + logStore.servers.length > 0 || logStore.serversFile !== undefined;
   const nats = usesNats ? await import("@keelson/adapters/nats") : undefined;
+  const { supervisorSocket } = config.monitoring;
   return createApiserverService(
     {
       ...world,
@@ -93,6 +97,10 @@ export async function createNodeApiserver(
       egressNetworks: egress && [...egress.keys()],
       eventBus: nats?.openEventBus(world, eventLog, "apiserver"),
       logStores: nats?.openLogStores(world, logStore),
+      askSupervisor:
+        supervisorSocket === undefined
+          ? undefined
+          : (path) => readSocketJson(supervisorSocket, path, supervisorTimeoutMs),
       tokenKeys: signer?.tokenKeys ?? tokenKeys,
       compress: compressGzip,
       compressPieces: compressGzipPieces,

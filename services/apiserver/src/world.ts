@@ -90,6 +90,8 @@ export type ApiserverWorld = {
   readonly eventBus: EventBus | undefined;
   /** Undefined: container logs are not stored. */
   readonly logStores?: LogStores | undefined;
+  /** Gets a JSON document from this server's supervisor, or throws AppError `net.unreachable`. Undefined without one. */
+  readonly askSupervisor?: ((path: string) => Promise<unknown>) | undefined;
   readonly tokenKeys: TokenKeys;
   /** Undefined where no flag names a file. */
   readonly files?: HostFiles | undefined;

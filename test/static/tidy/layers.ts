@@ -175,6 +175,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
       "@keelson/pki",
       "@keelson/adapters/bcrypt-hash",
       "@keelson/adapters/memory",
+      "@keelson/adapters/node",
       "@keelson/adapters/whole-file",
     ],
     libraries: [/^node:/],

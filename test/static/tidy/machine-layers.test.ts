@@ -10,6 +10,7 @@ const layers: FolderLayers = [
   ["access", "backup", "credentials", "host", "load-balancer"],
   ["discovery"],
   ["floating-ip", "processes", "request", "status"],
+  ["problems"],
   ["dns", "encryption", "lifecycle", "rotation"],
   ["rollout"],
   ["init", "join", "leave", "standby", "store-only", "upgrade"],

@@ -11,7 +11,7 @@ import { environment, type Flags, render } from "./own-process.ts";
 export type MetricsDatabase = { readonly engine: "victoria-metrics" | "prometheus"; readonly binary: string };
 
 export type MonitoringOptions = {
-  readonly layout: Pick<Layout, "data" | "dataDir" | "log">;
+  readonly layout: Pick<Layout, "controlSocket" | "data" | "dataDir" | "log">;
   /** Undefined if the cluster has no address that a pod could reach, and therefore no Services for scraping. */
   readonly published: { readonly proxyPort: number | undefined } | undefined;
   readonly database: MetricsDatabaseOptions | undefined;
@@ -67,6 +67,7 @@ export function withMonitoring(specs: readonly ProcessSpec[], options: Monitorin
     const flags = {
       "component-metrics": published && [...own, ...proxies],
       "monitoring-password-file": credential.file,
+      "supervisor-socket": options.layout.controlSocket,
       "metrics-database-url": database && `http://${database.host}:${database.port}`,
     };
     return { ...spec, args: [...spec.args, ...render(flags)] };

@@ -18,7 +18,7 @@ import {
   serveFront,
   type Supervisor,
 } from "@keelson/supervisor";
-import { certificateWarnings, keepRenewed } from "@keelson/pki";
+import { certificateProblems, certificateWarnings, keepRenewed } from "@keelson/pki";
 import {
   findMetricsDatabase,
   findNatsServer,
@@ -27,6 +27,7 @@ import {
   watchManifests,
 } from "@keelson/components";
 import { ensureKeyringFile } from "@keelson/components/encryption";
+import { trackerRoutes } from "@keelson/components/problems";
 import { certificatesOf, ensureCertificates } from "./certificates.ts";
 import { checkExtraArgs } from "./check-extra-args.ts";
 import { clearCluster } from "./clear-cluster.ts";
@@ -49,6 +50,7 @@ import { powerOffAll, powerOnAll, type RealNodes, realNodesOf } from "./machines
 import { stopPods } from "./machines/shut-down.ts";
 import type { UpRequest } from "./options.ts";
 import { checkSchedulerConfig } from "./scheduler-config.ts";
+import { trackLocalProblems } from "./problems.ts";
 import { processTable } from "./process-table.ts";
 import { relayProcesses } from "./profile/relay.ts";
 import { writeNatsConfigs } from "./write-nats-configs.ts";
@@ -116,7 +118,12 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
   const loadBalancer = identity.options.storeOnly
     ? undefined
     : await serveFront(ports.loadBalancer(identity.options), backends(identity, supervisor));
-  const renewal = keepRenewed(() => ensureCertificates(identity, layout, Date.now()));
+  let expiring: ReturnType<typeof certificateProblems> = [];
+  const renewal = keepRenewed(() =>
+    ensureCertificates(identity, layout, Date.now()).finally(() => {
+      expiring = certificateProblems(certificates, Date.now());
+    }),
+  );
   const natsFiles = ["nats-server.crt", "nats-server.key", "nats-ca.crt"].map(layout.pki);
   const stopReloading = tellNatsServers(supervisor, natsFiles);
   const forwarding = realNodes === undefined ? undefined : keepBridgeForwarded(realNodes.network);
@@ -134,10 +141,12 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
     : await offerDashboard(layout, ports.dashboard(identity.options), (warning) => warnings.push(warning));
   const backup = keepBackedUp(dataDir);
   const encryption = identity.options.storeOnly ? undefined : keepEncrypted(dataDir, supervisor);
+  const tracker = trackLocalProblems(layout, supervisor, () => [...backup.problems(), ...expiring]);
   let ended: Promise<void> | undefined;
   const force = new AbortController();
   const end = (isForced: boolean): Promise<void> => {
     if (isForced) force.abort();
+    tracker.stop();
     renewal.stop();
     images?.stop();
     encryption?.stop();
@@ -189,6 +198,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
         ],
       }),
     nodes: nodeControl,
+    routes: trackerRoutes(() => tracker),
     down: end,
     exit: () => void stop().then(hooks.onDown),
   });

@@ -14,3 +14,4 @@ export { missingPackages, whySimulated } from "./needs-of-host.ts";
 export { packageRoot } from "./package-root.ts";
 export { withLocalEncryption } from "./keep-encrypted.ts";
 export { watchForwarding } from "./machines/machine-bridge.ts";
+export { readLocalNotifications, writeLocalNotifications } from "./problems.ts";

@@ -38,6 +38,7 @@ export { machineOf, readRequest } from "./request/read-request.ts";
 export type { ClusterStatus, MachineStatus, QuorumStatus } from "./status/cluster-status.ts";
 export { machineAt, readOwnStatus } from "./status/own-status.ts";
 export type { Problem } from "./problem.ts";
+export { changeNotificationSettings, readNotificationSettings } from "./problems/notification-settings.ts";
 export { readClusterStatus } from "./status/read-status.ts";
 export {
   type ClusterProcess,

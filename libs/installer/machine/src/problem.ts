@@ -20,6 +20,11 @@ export const checkNames = [
   "Address",
   "ApiServers",
   "Standby",
+  "Backup",
+  "Certificate",
+  "StoreRepair",
+  "DiskFailing",
+  "NotifySettings",
 ] as const;
 
 export type Problem = {
@@ -28,4 +33,6 @@ export type Problem = {
   readonly message: string;
   /** Further lines are commands to paste. */
   readonly remedy: string;
+  /** For NodeUnreachable: the nodes that this machine cannot reach. */
+  readonly nodes?: readonly string[];
 };

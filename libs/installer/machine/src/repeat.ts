@@ -1,5 +1,6 @@
 // A background task that repeats one step, and reports the step's last failure in `keelson status`.
 import { messageOf } from "@keelson/base";
+import type { Problem } from "./problem.ts";
 import type { RunningTask } from "./task.ts";
 
 /** What a step found: when to run again (never if undefined), and lines for `keelson status`. */
@@ -39,4 +40,21 @@ export function repeat(
       clearTimeout(timer);
     },
   };
+}
+
+/** A wrong clock keeps a control plane from reporting the cluster's problems, so it is checked again this soon. */
+const recheckMs = 3_000;
+
+/** Repeats a check of `what`. If the check fails, its last problems stay. */
+export function repeatCheck(
+  what: string,
+  everyMs: number,
+  check: () => readonly Problem[] | Promise<readonly Problem[]>,
+): Required<Pick<RunningTask, "warnings" | "problems" | "stop">> {
+  let problems: readonly Problem[] = [];
+  const task = repeat(`check ${what}`, async () => {
+    problems = await check();
+    return { againMs: problems.some((problem) => problem.check === "Clock") ? Math.min(everyMs, recheckMs) : everyMs };
+  });
+  return { ...task, problems: () => problems };
 }

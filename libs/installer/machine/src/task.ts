@@ -1,4 +1,5 @@
 // Background work of a machine's agent, beside its processes: each task starts with them and stops before them.
+import type { ProblemTracker } from "@keelson/components/problems";
 import type { ClusterReport, Supervisor } from "@keelson/supervisor";
 import type { MachineFiles } from "./files.ts";
 import type { Problem } from "./problem.ts";
@@ -24,6 +25,8 @@ export type RunningTask = {
   /** Only the continuous backup has this line for `keelson status`. */
   readonly backupSummary?: () => string | undefined;
   readonly problems?: () => readonly Problem[];
+  /** Only the task that tracks the problems of the whole cluster has this. */
+  readonly tracker?: ProblemTracker;
   readonly stop: () => void | Promise<void>;
 };
 

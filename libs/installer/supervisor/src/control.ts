@@ -22,6 +22,8 @@ export type ControlHandlers = {
   readonly nodes: NodeControl;
   /** What `GET /cluster` answers. */
   readonly describe: () => Promise<unknown>;
+  /** Further requests, by method and path, such as `GET /problems`. One that gives undefined is refused. */
+  readonly routes?: Readonly<Record<string, () => unknown>>;
   /** Called by `POST /down` and `/down?force`; the answer is sent when it resolves. */
   readonly down: (isForced: boolean) => Promise<void>;
   /** Called after the answer to `POST /down` has been sent. */
@@ -60,6 +62,8 @@ async function route(method: string, url: string, handlers: ControlHandlers): Pr
     await handlers.down(url !== "/down");
     return {};
   }
+  const answer = await handlers.routes?.[`${method} ${url}`]?.();
+  if (answer !== undefined) return answer;
   const [, action, name] = /^\/([a-z]+)\/([a-z0-9-]+)$/.exec(url) ?? [];
   const wholeNode = /^\/(node-[a-z]+)\/([a-z0-9-]+)$/.exec(url);
   if (method === "POST" && name !== undefined && isAction(action)) {

@@ -70,6 +70,29 @@ export function certificateWarnings(certificates: Certificates, nowMs: number, t
   ];
 }
 
+/** The problem of certificates that are close to their expiry, whoever should have renewed them. */
+export function certificateProblems(
+  certificates: Certificates,
+  nowMs: number,
+): readonly { readonly check: "Certificate"; readonly message: string; readonly remedy: string }[] {
+  const all = expirationsOf(certificates);
+  const late = [...all.authorities, ...all.certificates].filter(({ endsMs = Infinity }) => endsMs - nowMs < warningMs);
+  const [first, ...others] = late.toSorted((one, other) => (one.endsMs ?? 0) - (other.endsMs ?? 0));
+  if (first === undefined) return [];
+  const { name, endsMs = 0, isExternal } = first;
+  const rest = others.length === 0 ? "" : `, and ${others.length} more within 30 days`;
+  const cause = isExternal
+    ? "Get a new one from its issuer."
+    : "The warnings of keelson status say why it was not renewed.";
+  return [
+    {
+      check: "Certificate",
+      message: `the certificate ${name} ${endsMs < nowMs ? "expired" : "expires"} on ${dayOf(endsMs)}${rest}`,
+      remedy: `${cause} This lists all:\n    keelson certs check-expiration`,
+    },
+  ];
+}
+
 function describe(trouble: unknown): string {
   return trouble instanceof AppError ? `${trouble.message} (${trouble.code})` : messageOf(trouble);
 }

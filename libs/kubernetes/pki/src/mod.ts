@@ -21,7 +21,7 @@ export {
   signerOf,
   textOf,
 } from "./certificates.ts";
-export { certificateWarnings, type Expiration, expirationsOf } from "./expirations.ts";
+export { certificateProblems, certificateWarnings, type Expiration, expirationsOf } from "./expirations.ts";
 export { keepRenewed } from "./keep-renewed.ts";
 export { renderKubeconfig } from "./kubeconfig.ts";
 export { dataDirLayout, kubeadmLayout, type PkiFiles, pkiFiles } from "./layouts.ts";

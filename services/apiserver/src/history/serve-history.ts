@@ -1,12 +1,14 @@
 // Serves the API group history.keelson.io. The filter chain has authorized the request for the group's resource, and
 // libs/history/history authorizes each object that the answer would mention.
 import { failure, type FailureStatus, pathNotFound, type StatusReason } from "@keelson/api";
-import { AppError, utf8 } from "@keelson/base";
+import { AppError, must, utf8 } from "@keelson/base";
 import { indexingKind } from "@keelson/history/client";
 import type { RequestInfo } from "@keelson/rest";
+import { readIncidents, readProblems } from "../egress/supervisor.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { readScrapeTargets, readUsage, type UsageParts } from "../usage/serve-usage.ts";
+import { readScrapeTargets, readUsage, requireList, type UsageParts } from "../usage/serve-usage.ts";
+import type { ApiserverWorld } from "../world.ts";
 import { type Command, commands } from "./commands.ts";
 import type { ErasureParts } from "./erasure/erase.ts";
 import { badParameter, HistoryRequest } from "./history-request.ts";
@@ -15,7 +17,9 @@ import { readRetention } from "./retention.ts";
 import { watchChanges, type WatchChangesParts } from "./watch-changes.ts";
 import { feedParameters, watchFeed } from "./watch-feed.ts";
 
-export type HistoryParts = WatchChangesParts & UsageParts & ErasureParts;
+export type HistoryParts = WatchChangesParts &
+  UsageParts &
+  ErasureParts & { readonly world: Pick<ApiserverWorld, "askSupervisor"> };
 
 export function isHistoryRequest({ group }: RequestInfo): boolean {
   return group === "history.keelson.io";
@@ -32,6 +36,7 @@ const statuses: ReadonlyMap<string, readonly [number, StatusReason]> = new Map([
   ["history.too-large", [413, "RequestEntityTooLarge"]],
   ["history.cancelled", [504, "Timeout"]],
   ["history.indexing", [503, "ServiceUnavailable"]],
+  ["history.no-incidents", [503, "ServiceUnavailable"]],
   ["store.no-history", [503, "ServiceUnavailable"]],
 ]);
 
@@ -51,6 +56,8 @@ export const historyRoutes: ReadonlyMap<string, Route> = new Map<string, Route>(
   ["watch changes", serveWatch],
   ["watch feed", serveFeed],
   ["list retention", serveRetention],
+  ["list problems", supervisorRoute(readProblems)],
+  ["list incidents", supervisorRoute(readIncidents)],
   ["list usage", async (parts, context) => answerOf(await readUsage(parts, context), context.info)],
   ["list scrapetargets", async (parts, context) => answerOf(await readScrapeTargets(parts, context), context.info)],
 ]);
@@ -71,6 +78,17 @@ function routeOf(query: Command): Route {
   return async (parts, context) => {
     checkParameters(context);
     return answerOf(await query(await HistoryRequest.open(parts, context), parts), context.info);
+  };
+}
+
+/** What the machines report is on their Nodes, so the same users may read it here. */
+function supervisorRoute(read: (world: HistoryParts["world"]) => Promise<object | undefined>): Route {
+  return async (parts, context) => {
+    checkParameters(context, new Set(["timeout"]));
+    if (parts.world.askSupervisor === undefined)
+      throw new AppError("history.not-found", "only a cluster of keelson init or keelson up tracks its problems");
+    await requireList(parts, context, { group: "", resource: "nodes", namespace: "" });
+    return answerOf(must(await read(parts.world), "there is a supervisor"), context.info);
   };
 }
 

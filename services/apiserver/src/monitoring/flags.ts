@@ -17,6 +17,11 @@ export const monitoringFlags = {
     default: undefined,
     help: "file with the password of the user keelson, for --metrics-database-url and the health endpoints of --component-metrics",
   },
+  "supervisor-socket": {
+    kind: "string",
+    default: undefined,
+    help: "control socket of the supervisor that tracks the cluster's problems, which this server then serves in its API and its metrics",
+  },
 } as const satisfies FlagSpec;
 
 const componentNames = ["kube-scheduler", "kube-controller-manager", "kube-dns", "kube-proxy"] as const;
@@ -30,6 +35,7 @@ export type MonitoringConfig = {
   readonly components: readonly ComponentMetrics[];
   readonly databaseUrl: string | undefined;
   readonly passwordFile?: string | undefined;
+  readonly supervisorSocket?: string | undefined;
 };
 
 /** Appends what is wrong to `problems`. */
@@ -47,5 +53,10 @@ export function monitoringConfigOf(values: FlagValues<typeof monitoringFlags>, p
   const databaseUrl = values["metrics-database-url"]?.replace(/\/$/, "") || undefined;
   if (databaseUrl !== undefined && !/^https?:\/\/[^/@?]+(\/[^?]*)?$/.test(databaseUrl))
     problems.push("--metrics-database-url must be an http or https URL without credentials or a query");
-  return { components, databaseUrl, passwordFile: values["monitoring-password-file"] };
+  return {
+    components,
+    databaseUrl,
+    passwordFile: values["monitoring-password-file"],
+    supervisorSocket: values["supervisor-socket"],
+  };
 }

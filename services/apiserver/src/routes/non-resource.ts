@@ -15,6 +15,7 @@ import {
 import { acceptsKind, first, negotiate, protobufMedia } from "@keelson/rest";
 import type { Aggregation } from "../aggregation/aggregation.ts";
 import { type AggregatedProxyParts, proxyToAggregated } from "../aggregation/proxy-handler.ts";
+import { updateProblemMetrics } from "../egress/supervisor.ts";
 import { type Answer, answerFailure, answerObject } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { versionDocument } from "../version.ts";
@@ -44,7 +45,7 @@ export type NonResourceParts = AggregatedProxyParts &
       readonly protocols: { readonly minCompatibilityMinor: string | undefined };
     };
     readonly kinds: () => KindTable;
-    readonly world: Pick<ApiserverWorld, "build" | "sha256" | "telemetry" | "tokenKeys" | "zPages">;
+    readonly world: Pick<ApiserverWorld, "askSupervisor" | "build" | "sha256" | "telemetry" | "tokenKeys" | "zPages">;
   };
 
 const debuggingPaths = ["/healthz", "/livez", "/metrics", "/readyz", "/version"];
@@ -69,6 +70,7 @@ export async function servePath(parts: NonResourceParts, context: RequestContext
       return status === undefined ? answerFailure(pathNotFound()) : answerObject({ id: status.lineageId });
     }
     case "/metrics":
+      await updateProblemMetrics(parts.world);
       return {
         kind: "bytes",
         code: 200,

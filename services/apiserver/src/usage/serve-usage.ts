@@ -74,7 +74,8 @@ export async function readScrapeTargets(parts: UsageParts, context: RequestConte
   return kubeletsOf(parts).map(({ node, url }) => ({ targets: [url.replace("https://", "")], labels: { node } }));
 }
 
-async function requireList(
+/** Throws AppError `history.forbidden` unless the caller may list that resource. */
+export async function requireList(
   { authorizer }: UsageParts,
   { info, user }: RequestContext,
   about: { readonly group: string; readonly resource: string; readonly namespace: string },

@@ -156,6 +156,8 @@ export const historyRequests: Readonly<Record<string, RequestGenerator>> = {
       points: some.prng.pick([3, 60]),
     }),
   "list scrapetargets": () => history("scrapetargets"),
+  "list problems": () => history("problems"),
+  "list incidents": () => history("incidents"),
   "list retention": () => history("retention"),
   "list tags": () => history("tags"),
   "create tags": (some) =>

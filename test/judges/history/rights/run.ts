@@ -40,7 +40,7 @@ const pastRoutes = Object.entries(pastRequests);
 const operationNames = Object.keys(dashboardParameters) as OperationName[];
 
 /** Those whose answers do not come from the history alone, or that change something. */
-const askedOnce = /^(?:create|delete) |usage|scrapetargets|retention|tags|lines/;
+const askedOnce = /^(?:create|delete) |usage|scrapetargets|problems|incidents|retention|tags|lines/;
 
 class Run {
   readonly #world: World;

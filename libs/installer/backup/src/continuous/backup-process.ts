@@ -48,6 +48,15 @@ export class BackupProcess {
     return [...warnings, `the continuous backup does not run: ${this.#lastError || "its process does not answer"}`];
   }
 
+  /** The problem of a backup that does not run, is behind or could not be restored. The warnings have the details. */
+  problems(): readonly { readonly check: "Backup"; readonly message: string; readonly remedy: string }[] {
+    const isUnread = this.#failedReads >= processLimits.failedReadsMax && this.#readProblem !== undefined;
+    const isSilent = this.#settings !== undefined && performance.now() - this.#heardAtMs >= processLimits.silentMs;
+    const failures = isUnread || isSilent ? ["the continuous backup does not run"] : (this.#status?.failures ?? []);
+    const remedy = "The warnings of keelson status have the cause.";
+    return failures.map((message) => ({ check: "Backup", message, remedy }));
+  }
+
   /** A line for `keelson status` with the result of the backup's check of itself; undefined without a backup. */
   summary(): string | undefined {
     const isHeard = performance.now() - this.#heardAtMs < processLimits.silentMs;

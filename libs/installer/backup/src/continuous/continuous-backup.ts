@@ -14,6 +14,8 @@ export type ContinuousStatus = {
   readonly revision: number;
   readonly lagMs: number;
   readonly warnings: readonly string[];
+  /** The warnings that mean a gap in the protection, without figures that change. */
+  readonly failures: readonly string[];
   /** Whether the backup has read its newest base and the segments after it back. */
   readonly isChecked: boolean;
   /** One line with the location, and what that check found. */
@@ -57,7 +59,8 @@ export class ContinuousBackup {
     const { revision, lagMs, isStandingBy, hasBase, position } = this.#shipper;
     const warnings = this.#notices.filter(({ atMs }) => clock.monoMs() - atMs < noticeMs).map(({ text }) => text);
     const subject = `the continuous backup to ${repository.storage.locate("")}`;
-    if (lagMs > (isStandingBy ? lagWarningMs.standby : lagWarningMs.shipping))
+    const isBehind = lagMs > (isStandingBy ? lagWarningMs.standby : lagWarningMs.shipping);
+    if (isBehind)
       warnings.unshift(
         `${subject} is ${formatDuration(1000 * Math.floor(lagMs / 1000))} behind: ${this.#reasonOfLag()}`,
       );
@@ -71,8 +74,21 @@ export class ContinuousBackup {
       );
     const problems = state === "shipping" ? (checked?.problems ?? []) : [];
     warnings.push(...problems.map((problem) => `a cluster restored from ${subject} would not work: ${problem}`));
+    const failures = [
+      ...(isBehind ? [`${subject} is behind`] : []),
+      ...(this.#maintenanceFailures > silentMaintenanceFailuresMax ? [`${subject} cannot maintain its files`] : []),
+      ...(problems.length > 0 ? [`a cluster restored from ${subject} would not work`] : []),
+    ];
     const summary = `${repository.storage.locate("")}: ${this.#findings(state)}`;
-    return { state, revision, lagMs, warnings, isChecked: state === "shipping" && checked !== undefined, summary };
+    return {
+      state,
+      revision,
+      lagMs,
+      warnings,
+      failures,
+      isChecked: state === "shipping" && checked !== undefined,
+      summary,
+    };
   }
 
   #findings(state: ContinuousStatus["state"]): string {

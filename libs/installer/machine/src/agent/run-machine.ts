@@ -4,6 +4,7 @@ import { chmodSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
 import { AppError } from "@keelson/base";
 import { findMetricsDatabase, findNatsServer, reloadNatsServers } from "@keelson/components";
+import { trackerRoutes } from "@keelson/components/problems";
 import type { ApiClient } from "@keelson/control";
 import { ensureImages } from "@keelson/images";
 import { awaitClearance, type Clearance, clearanceOf, disabledPartsOf, type MachineFacts } from "@keelson/lifecycle";
@@ -183,6 +184,7 @@ class Agent {
         supervisor: this.supervisor,
         describe: () => this.#describe(),
         nodes: { list: () => [], act: rejectNodeAction },
+        routes: trackerRoutes(() => this.#tasks.find(({ tracker }) => tracker !== undefined)?.tracker),
         down: () => this.#end(),
         exit: () => void this.stop().then(onDown),
       }),

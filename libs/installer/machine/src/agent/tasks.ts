@@ -12,6 +12,7 @@ import { holdFloatingIp } from "../floating-ip/floating-ip-task.ts";
 import { removeDisabledParts } from "../host/disabled-parts.ts";
 import { keepPodsForwarded } from "../host/pod-forwarding.ts";
 import { protectMachine } from "../host/protection.ts";
+import { trackProblems } from "../problems/tracker-task.ts";
 import { publishCrossSignedCas } from "../rollout/cross-signed-cas.ts";
 import { finishOwnReboot } from "../rollout/finish-reboot-task.ts";
 import { serveRollouts } from "../rollout/serve-task.ts";
@@ -46,6 +47,7 @@ const activeControlPlaneTasks: readonly AgentTask[] = [
   reportBackupPlace,
   encryptPreviousStores,
   keepDnsScaled,
+  trackProblems,
 ];
 
 const standbyTasks: readonly AgentTask[] = [followFlagFiles, keepCheckingStandby];
@@ -80,6 +82,7 @@ const nodeTasks: readonly AgentTask[] = [
   keepBackupInventory,
   applyManifests,
   keepDnsScaled,
+  trackProblems,
   keepImages,
   reportKubeletConfig,
   serveRollouts,

@@ -3,6 +3,7 @@ import { statfs } from "node:fs/promises";
 import type { BackupLocation } from "@keelson/backup";
 import { AppError } from "@keelson/base";
 import { backupPassphraseFile } from "../pki/shared-keys.ts";
+import type { Problem } from "../problem.ts";
 import { repeat } from "../repeat.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
 import { clusterPassphrase } from "./default-schedule.ts";
@@ -22,25 +23,34 @@ const remoteFileSystems: ReadonlySet<number> = new Set(
   }),
 );
 
+const noBackups: Problem = {
+  check: "Backup",
+  message: "the cluster takes no backups",
+  remedy:
+    "Start them with keelson backup schedule --default. If another program takes them, turn this check off:\n    keelson reconfigure --all --ignore-checks Backup",
+};
+
 export function reportBackupPlace({ files, settings }: AgentContext): RunningTask | undefined {
   if (settings.role !== "control-plane") return undefined;
   const passphraseFile = files.pki(backupPassphraseFile);
+  let isOff = false;
   const findWarnings = async (): Promise<readonly string[]> => {
     const [schedule, continuous] = await withScheduleStore(files, settings.address, (store) =>
       Promise.all([store.read(), store.readContinuous()]),
     );
     const locations = [schedule, continuous].flatMap((backup) => backup?.location ?? []);
+    isOff = locations.length === 0 && clusterPassphrase(files) !== undefined;
     if ((await Promise.all(locations.map(isElsewhere))).includes(true)) return [];
     const remedy = "keelson backup schedule --to LOCATION";
     if (locations.length > 0)
       return [
         `all backups are on the cluster's own disks, and would be lost with them; send them to S3 or a network file system with ${remedy}, and keep a copy of ${passphraseFile}`,
       ];
-    if (clusterPassphrase(files) !== undefined) return [`no backups are scheduled; ${remedy} or --default starts them`];
+    if (isOff) return [`no backups are scheduled; ${remedy} or --default starts them`];
     return ["no backups are scheduled yet; they start when all machines are upgraded"];
   };
   let warnings: readonly string[] = [];
-  return repeat("find out where the backups are", async () => {
+  const task = repeat("find out where the backups are", async () => {
     try {
       warnings = await findWarnings();
     } catch (error) {
@@ -49,6 +59,7 @@ export function reportBackupPlace({ files, settings }: AgentContext): RunningTas
     }
     return { againMs: pollMs, warnings };
   });
+  return { ...task, problems: () => (isOff ? [noBackups] : []) };
 }
 
 async function isElsewhere(location: BackupLocation): Promise<boolean> {

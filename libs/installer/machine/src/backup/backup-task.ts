@@ -45,6 +45,7 @@ export function runScheduledBackups({ files, settings }: AgentContext): RunningT
   const timer = setTimeout(() => void scheduler.poll().then(() => isStopped || timer.refresh()), pollMs);
   return {
     warnings: () => scheduler.warnings(),
+    problems: () => scheduler.problems(),
     stop: () => {
       isStopped = true;
       clearTimeout(timer);
@@ -65,7 +66,12 @@ export function runContinuousBackup({ files, settings }: AgentContext): RunningT
       return withScheduleStore(files, settings.address, (store) => store.readContinuous());
     },
   });
-  return { warnings: () => backup.warnings(), backupSummary: () => backup.summary(), stop: () => backup.stop() };
+  return {
+    warnings: () => backup.warnings(),
+    problems: () => backup.problems(),
+    backupSummary: () => backup.summary(),
+    stop: () => backup.stop(),
+  };
 }
 
 /** Finishes for a restore that was interrupted, or was made before the cluster had a passphrase. */

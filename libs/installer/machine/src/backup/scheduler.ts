@@ -2,6 +2,7 @@
 // record for S3, one per machine for a directory. Each measures on its monotonic clock how long the record has been unchanged,
 // so a wrong wall clock costs at most one early backup when an agent starts.
 import { messageOf } from "@keelson/base";
+import type { Problem } from "../problem.ts";
 import { claimLifeMs, pollMs, retryMs, silentPollsMax } from "./limits.ts";
 import type { BackupSchedule, RunRecord, RunResult, ScheduleStore, StoredRun } from "./schedule-store.ts";
 
@@ -54,6 +55,15 @@ export class BackupScheduler {
       ...ofSchedule,
       `the scheduled backup on ${machine} failed at ${new Date(endedAtMs).toISOString()}: ${message}`,
     ];
+  }
+
+  /** A backup that is due and was not taken leaves only older ones. */
+  problems(): readonly Problem[] {
+    const remedy = "This shows the last result and its cause:\n    keelson backup schedule";
+    if (this.#failedPolls >= silentPollsMax)
+      return [{ check: "Backup", message: "scheduled backups cannot run", remedy }];
+    if (this.#last === undefined || this.#last.ok) return [];
+    return [{ check: "Backup", message: `the last scheduled backup on ${this.#last.machine} has failed`, remedy }];
   }
 
   async stop(): Promise<void> {

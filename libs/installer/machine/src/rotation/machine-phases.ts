@@ -21,6 +21,7 @@ import type { MachineFiles } from "../files.ts";
 import { machinePki, natsSeedFile, natsUsers } from "../pki/shared-keys.ts";
 import { natsConfigFile } from "../processes/event-log.ts";
 import { logStoreConfigFile } from "../processes/log-store.ts";
+import { sealSettingsAgain } from "../problems/notification-settings.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 import { machineCertificates } from "./all-certificates.ts";
 import { openNextKeys, withOwnMember } from "./key-exchange.ts";
@@ -53,6 +54,7 @@ export async function runControlPlanePhase(phase: RotationPhase, input: PhaseInp
   if (phase === "restart") {
     const seed = must(keys.natsSeeds["system"], "a rotation has a new seed for each NATS user");
     await withScheduleStore(files, settings().address, (store) => store.sealAgain(seed));
+    await withOwnMember(files, (channel) => sealSettingsAgain(files, channel, seed));
     replaceNatsSeeds(files, keys);
     return restartServers(machine.supervisor, signal);
   }

@@ -1,13 +1,16 @@
 // The agent's certificate work: renewal, reloading NATS, the access of admin.conf, and its part in a CA rotation.
 import { tellNatsServers } from "@keelson/components";
-import { certificateWarnings, keepRenewed } from "@keelson/pki";
+import { certificateProblems, certificateWarnings, keepRenewed } from "@keelson/pki";
 import { keepAdminGranted } from "../credentials/admin-task.ts";
 import { machinePki } from "../pki/shared-keys.ts";
 import { revertFutureCertificates } from "../pki/worker-certificates.ts";
+import { repeatCheck } from "../repeat.ts";
 import { loadSettings, type MachineSettings } from "../settings/machine-settings.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
 import { machineCertificates, renewMachine } from "./all-certificates.ts";
 import { followCaRotation } from "./rotation-task.ts";
+
+const expiryEveryMs = 60_000;
 
 export function keepCertificatesRenewed(context: AgentContext): RunningTask {
   const { files, supervisor } = context;
@@ -19,12 +22,16 @@ export function keepCertificatesRenewed(context: AgentContext): RunningTask {
     await renewMachine(files, settings(), Date.now());
   });
   const stopReloading = tellNatsServers(supervisor, Object.values(machinePki(files).tls("nats-server")));
-  const tasks = [keepAdminGranted(context) ?? [], followCaRotation({ files, supervisor, settings })].flat();
+  const expiry = repeatCheck("the certificates", expiryEveryMs, () =>
+    certificateProblems(machineCertificates(files, context.settings), Date.now()),
+  );
+  const tasks = [expiry, keepAdminGranted(context) ?? [], followCaRotation({ files, supervisor, settings })].flat();
   return {
     warnings: () => [
       ...certificateWarnings(machineCertificates(files, context.settings), Date.now(), renewal.trouble()),
       ...tasks.flatMap((task) => task.warnings?.() ?? []),
     ],
+    problems: expiry.problems,
     stop: async () => {
       renewal.stop();
       stopReloading();

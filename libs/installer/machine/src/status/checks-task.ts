@@ -1,14 +1,17 @@
 // The agent task that repeats the checks of the host, the clocks and the store's alarms.
 import { readFileSync } from "node:fs";
+import { memberProblems } from "@keelson/components/problems";
+import { etcdserverpb } from "@keelson/wire";
 import type { Problem } from "../problem.ts";
-import { repeat } from "../repeat.ts";
-import { statusAt, storeAccess } from "../store/store-access.ts";
+import { repeatCheck } from "../repeat.ts";
+import { OwnMember } from "../store/own-member.ts";
+import { storeCall } from "../store/store-access.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
 import { checkAlarms, checkSkew } from "./checks.ts";
 import { measureSkews } from "./clock-skew.ts";
 import { diskProblems, firewallProblems, setClockCommand, validityProblems } from "./host-problems.ts";
-import { reachabilityProblems } from "./reachability-problems.ts";
-import { lagProblems, rolloutProblems } from "./store-problems.ts";
+import { followReachability } from "./reachability-problems.ts";
+import { lagProblems, unfinishedRollout } from "./store-problems.ts";
 
 const quickEveryMs = 10_000;
 /** These run other programs, or call other machines. */
@@ -16,13 +19,12 @@ const costlyEveryMs = 45_000;
 
 export function keepChecking(context: AgentContext): RunningTask {
   const { files, settings } = context;
-  const tasks = [
+  const tasks: readonly RunningTask[] = [
     repeatCheck("the disks", quickEveryMs, () => diskProblems(files)),
     repeatCheck("the clock", quickEveryMs, () => validityProblems(files, settings)),
-    repeatCheck("the store's alarms", quickEveryMs, () => alarmProblems(context)),
+    ...(settings.role === "worker" ? [] : [checkOwnMember(context)]),
     repeatCheck("the standby's lag", quickEveryMs, () => lagProblems(context)),
-    repeatCheck("the rollouts", quickEveryMs, () => rolloutProblems(context)),
-    repeatCheck("the other nodes", quickEveryMs, () => reachabilityProblems(settings)),
+    followReachability(settings),
     repeatCheck("the firewall", costlyEveryMs, () => firewallProblems(settings)),
     repeatCheck("the clocks of other machines", costlyEveryMs, () => skewProblems(context)),
   ];
@@ -33,21 +35,29 @@ export function keepChecking(context: AgentContext): RunningTask {
   };
 }
 
-type Check = () => readonly Problem[] | Promise<readonly Problem[]>;
-
-function repeatCheck(what: string, everyMs: number, check: Check): RunningTask {
+/** A member that does not answer leaves the last result in place, since its alarm has not been seen to end. */
+function checkOwnMember(context: AgentContext): RunningTask {
+  const { files, settings, supervisor } = context;
+  const member = new OwnMember(files, settings.address);
   let problems: readonly Problem[] = [];
-  const task = repeat(`check ${what}`, async () => {
-    problems = await check();
-    return { againMs: everyMs };
+  const task = repeatCheck("the store", quickEveryMs, async () => {
+    problems = await member
+      .call(async (channel) => [
+        ...checkAlarms((await channel.unary(etcdserverpb.Maintenance.Status, {}, storeCall)).errors),
+        ...(await unfinishedRollout(channel, false)),
+      ])
+      .catch(() => problems);
+    return problems;
   });
-  return { ...task, problems: () => problems };
-}
-
-async function alarmProblems({ files, settings }: AgentContext): Promise<readonly Problem[]> {
-  if (settings.role === "worker") return [];
-  const status = await statusAt(settings.address, storeAccess(files, []).tls);
-  return typeof status === "string" ? [] : checkAlarms(status.errors);
+  const ofRepairs = (): readonly Problem[] =>
+    supervisor
+      .states()
+      .filter(({ kind }) => kind === "store")
+      .flatMap((state) => memberProblems(state, files.layout.data("store"), Date.now()));
+  return {
+    problems: () => [...task.problems(), ...ofRepairs()],
+    stop: () => Promise.resolve(task.stop()).then(() => member.close()),
+  };
 }
 
 async function skewProblems({ files, settings, apiServers }: AgentContext): Promise<readonly Problem[]> {

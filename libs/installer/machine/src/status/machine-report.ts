@@ -121,14 +121,16 @@ export function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
 }
 
 function problemsOf(value: unknown): readonly Problem[] {
-  return (Array.isArray(value) ? value.slice(0, itemsMax).map(fieldsOf) : []).flatMap(({ check, message, remedy }) =>
-    typeof check === "string" && typeof message === "string" && typeof remedy === "string"
-      ? {
-          check: check.slice(0, 45),
-          message: message.slice(0, textLengthMax),
-          remedy: remedy.slice(0, remedyLengthMax),
-        }
-      : [],
+  return (Array.isArray(value) ? value.slice(0, itemsMax).map(fieldsOf) : []).flatMap(
+    ({ check, message, remedy, nodes }) =>
+      typeof check === "string" && typeof message === "string" && typeof remedy === "string"
+        ? {
+            check: check.slice(0, 45),
+            message: message.slice(0, textLengthMax),
+            remedy: remedy.slice(0, remedyLengthMax),
+            ...(nodes !== undefined && { nodes: textsOf(nodes) }),
+          }
+        : [],
   );
 }
 

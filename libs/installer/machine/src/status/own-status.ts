@@ -53,7 +53,7 @@ export async function readOwnStatus(dataDir: string): Promise<OwnStatus> {
     asked,
     firewallProblems(settings),
     quorumProblems({ files, settings }),
-    rolloutProblems({ files, settings }, { isUnderWayReported: true }),
+    rolloutProblems({ files, settings }),
     reachabilityProblems(settings),
   ]);
   const asksApi = settings.role === "worker" && !(report instanceof AppError);

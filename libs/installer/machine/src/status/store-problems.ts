@@ -52,18 +52,19 @@ export async function lagProblems(machine: Machine): Promise<readonly Problem[]>
   });
 }
 
-/** With `isUnderWayReported`, a rollout counts also while its lock is held, as it still is just after an interruption. */
-export function rolloutProblems(machine: Machine, { isUnderWayReported = false } = {}): Promise<readonly Problem[]> {
-  return askOwnMember(machine, async (channel) => {
-    // Both keys are read at one revision. Otherwise a rollout that ends between the reads would look interrupted.
-    const success = [rolloutKey, rolloutLockKey].map((key) => ({
-      requestRange: { key: utf8(key), serializable: true },
-    }));
-    const { responses } = await channel.unary(KV.Txn, { success }, quickCall);
-    const [stored, holder] = responses.map(({ responseRange }) => responseRange?.kvs[0]?.value);
-    if (stored === undefined || (holder !== undefined && !isUnderWayReported)) return [];
-    return [rolloutProblem(JSON.parse(text(stored)) as Rollout, holder && text(holder))];
-  });
+/** A rollout counts also while its lock is held, as it still is just after an interruption. */
+export function rolloutProblems(machine: Machine): Promise<readonly Problem[]> {
+  return askOwnMember(machine, (channel) => unfinishedRollout(channel, true));
+}
+
+/** The problem of a rollout that nothing carries on, or with `isUnderWayReported` of any. */
+export async function unfinishedRollout(channel: RpcChannel, isUnderWayReported: boolean): Promise<readonly Problem[]> {
+  // Both keys are read at one revision. Otherwise a rollout that ends between the reads would look interrupted.
+  const success = [rolloutKey, rolloutLockKey].map((key) => ({ requestRange: { key: utf8(key), serializable: true } }));
+  const { responses } = await channel.unary(KV.Txn, { success }, quickCall);
+  const [stored, holder] = responses.map(({ responseRange }) => responseRange?.kvs[0]?.value);
+  if (stored === undefined || (holder !== undefined && !isUnderWayReported)) return [];
+  return [rolloutProblem(JSON.parse(text(stored)) as Rollout, holder && text(holder))];
 }
 
 /** A member that does not answer shows among the processes, so it is no problem of its own here. */

@@ -3,10 +3,17 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { restartServers } from "@keelson/components";
-import { createEnvelopeKeys, type EnvelopeKeys, expirationsOf, settleMs, textOf } from "@keelson/pki";
+import {
+  createEnvelopeKeys,
+  type EnvelopeKeys,
+  certificateProblems,
+  expirationsOf,
+  settleMs,
+  textOf,
+} from "@keelson/pki";
 import type { MachineFiles } from "../files.ts";
 import { storeOnlyCertificates } from "../pki/store-only-certificates.ts";
-import { repeat } from "../repeat.ts";
+import { repeat, repeatCheck } from "../repeat.ts";
 import { OwnMember } from "../store/own-member.ts";
 import { type CertificateRequest, type Delivery, readStoreMachines, writeOwnEntry } from "../store/store-machines.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
@@ -15,6 +22,7 @@ import { installDelivery } from "./delivery.ts";
 const pollMs = 3_000;
 const stateFile = "deliveries.json";
 /** Renewal never lets a certificate get this close to its expiry. */
+const expiryEveryMs = 60_000;
 const warningMs = 30 * 24 * 60 * 60 * 1_000;
 
 /** The private key never leaves the machine. */
@@ -40,9 +48,14 @@ export function installDeliveries(context: AgentContext): RunningTask {
     writeState(files, await completePhase(rotation, { context, state, signal }));
     return { againMs: 0 };
   });
+  const expiry = repeatCheck("the certificates", expiryEveryMs, () =>
+    certificateProblems({ authorities: [], held: storeOnlyCertificates(files, context.settings) }, Date.now()),
+  );
   return {
     warnings: () => [...expiryWarnings(context), ...task.warnings()],
+    problems: expiry.problems,
     stop: async () => {
+      await expiry.stop();
       await task.stop();
       member.close();
     },
