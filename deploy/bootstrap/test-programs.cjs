@@ -37,6 +37,8 @@ const complete = {
   git: "git",
   "mkfs.ext4": "e2fsprogs",
   openssl: "openssl",
+  prometheus: "prometheus",
+  "prometheus-alertmanager": "prometheus-alertmanager",
   protoc: "protobuf-compiler",
   strace: "strace",
   sysctl: "procps",

@@ -103,7 +103,7 @@ afterAll(async () => {
 test("the tools only read, unless the user allows undo", async () => {
   const hintsOf = async (client: Client): Promise<object> =>
     Object.fromEntries((await client.listTools()).tools.map((tool) => [tool.name, tool.annotations?.readOnlyHint]));
-  const reading = { why: true, log: true, diff: true, blame: true, plan: true };
+  const reading = { why: true, incidents: true, log: true, diff: true, blame: true, plan: true };
   expect(await hintsOf(reader)).toEqual(reading);
   expect(await hintsOf(writer)).toEqual({ ...reading, undo: false });
   await expect(call(reader, "undo", { revision: 1 })).rejects.toThrow("not found");

@@ -23,6 +23,7 @@ import { eventsCommand } from "./commands/history/events.ts";
 import { exportCommand } from "./commands/history/export.ts";
 import { forgetCommand } from "./commands/history/forget.ts";
 import { forkCommand } from "./commands/history/fork.ts";
+import { incidentsCommand } from "./commands/history/incidents.ts";
 import { logCommand } from "./commands/history/log.ts";
 import { recordCommand, recordStatusCommand } from "./commands/history/record.ts";
 import { replayCommand } from "./commands/history/replay.ts";
@@ -45,6 +46,7 @@ import { mcpCommand } from "./commands/mcp.ts";
 import { memberReplaceCommand } from "./commands/member-replace.ts";
 import { imageCommands } from "./commands/image.ts";
 import { nodeCommands } from "./commands/node.ts";
+import { notifyCommand, notifyRulesCommand, notifyTestCommand } from "./commands/notify.ts";
 import { planCommand } from "./commands/plan.ts";
 import { relayDownCommand, relayUpCommand } from "./commands/relay-local.ts";
 import { relayCommand } from "./commands/relay.ts";
@@ -72,6 +74,10 @@ export const commands: readonly Command[] = [
   diffCommand,
   blameCommand,
   whyCommand,
+  incidentsCommand,
+  notifyTestCommand,
+  notifyRulesCommand,
+  notifyCommand,
   undoCommand,
   planCommand,
   mcpCommand,

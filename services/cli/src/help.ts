@@ -44,6 +44,7 @@ const sections: readonly (readonly [title: string, entries: readonly string[]])[
     "Run a cluster of several machines",
     ["init", "join", "leave", "reset", "upgrade", "reconfigure", "reboot", "token"],
   ],
+  ["Learn what has failed", ["incidents", "notify"]],
   ["Inject faults into a cluster", ["chaos"]],
   ["Back up and restore", ["backup", "restore"]],
   ["Manage images and credentials", ["image", "certs", "kubeconfig"]],
@@ -55,6 +56,7 @@ const sections: readonly (readonly [title: string, entries: readonly string[]])[
 const synonyms: ReadonlyMap<string, string> = new Map([
   ["diagnose", "why"],
   ["doctor", "why"],
+  ["alerts", "notify"],
   ["history", "log"],
   ["revert", "undo"],
   ["rollback", "undo"],

@@ -1,7 +1,7 @@
 // Proves how the machines of a cluster are shown, and that what a node reports stays text.
 import { expect, test } from "vitest";
 import type { ClusterStatus, MachineStatus } from "@keelson/machine";
-import { machinesJson, machinesTable } from "./render-machines.ts";
+import { statusJson, machinesTable } from "./render-machines.ts";
 
 const machine: MachineStatus = {
   name: "cp-1",
@@ -48,6 +48,6 @@ test("a problem is followed by its remedy, as indented text", () => {
 });
 
 test("JSON has the same value and no control characters", () => {
-  expect(JSON.parse(machinesJson(status))).toEqual(status);
-  expect(machinesJson(status)).toMatch(/^[ -~\n]*$/);
+  expect(JSON.parse(statusJson(status))).toEqual(status);
+  expect(statusJson(status)).toMatch(/^[ -~\n]*$/);
 });

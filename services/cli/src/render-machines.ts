@@ -1,6 +1,7 @@
 // The text of `keelson status` for all machines of a cluster. Nodes write the reports, so every string is made printable first.
 import type { ClusterStatus, MachineStatus, Problem, QuorumStatus } from "@keelson/machine";
 import { table } from "./render.ts";
+import type { StatusProblems } from "./status-problems.ts";
 
 const missingReports: Readonly<Record<Exclude<MachineStatus["report"], "current">, string>> = {
   silent: "not reporting: the machine does not answer",
@@ -42,8 +43,14 @@ export function problemLines(problems: readonly Problem[], prefix = ""): readonl
     .map(printable);
 }
 
+/** The problems, and what keeps an empty list of them from being an all-clear. */
+export function verdictLines({ problems, suspected, unknown }: StatusProblems): readonly string[] {
+  const doubts = [...suspected.map((text) => `suspected: ${text}`), ...unknown.map((text) => `not known: ${text}`)];
+  return [...problemLines(problems), ...doubts.map(printable)];
+}
+
 /** JSON leaves C1 controls and bidirectional overrides as they are; escaped, they parse to the same value. */
-export function machinesJson(status: ClusterStatus): string {
+export function statusJson(status: object): string {
   return JSON.stringify(status, null, 2).split("\n").map(printable).join("\n");
 }
 

@@ -8,22 +8,23 @@ import { clusterLine } from "./history/cluster-name.ts";
 import { nameInKubeconfigs } from "./history/kubeconfig.ts";
 import { printable } from "./history/output.ts";
 import { readRetention, retentionLines } from "./history/retention.ts";
-import { machinesJson, machinesTable, problemLines } from "./render-machines.ts";
+import { machinesTable, problemLines, statusJson, verdictLines } from "./render-machines.ts";
 import { statusTable } from "./render.ts";
+import { readProblemList, type StatusProblems, withMachineProblems, withOwnProblems } from "./status-problems.ts";
 
 /** After this long, the command says what it waits for. */
 const slowMs = 10_000;
 
 type View = { readonly dataDir: string; readonly isJson: boolean; readonly context: CommandContext };
 
-/** Without `kubeconfigs`, the processes of the data directory. */
-export async function showStatus(kubeconfigs: readonly string[], view: View): Promise<void> {
+/** Without `kubeconfigs`, the processes of the data directory. Returns the problems that it has shown. */
+export async function showStatus(kubeconfigs: readonly string[], view: View): Promise<StatusProblems> {
   const awaited = kubeconfigs.length > 0 ? "the API server" : "the supervisor and the checks of this host";
   const target = targetLine(kubeconfigs, view.dataDir);
   if (target !== undefined) view.context.err(`${printable(target)}\n`);
   const slow = setTimeout(() => view.context.err(`waiting for ${awaited}\n`), slowMs);
   try {
-    await (kubeconfigs.length > 0 ? showMachines(kubeconfigs, view) : showProcesses(view));
+    return await (kubeconfigs.length > 0 ? showMachines(kubeconfigs, view) : showProcesses(view));
   } finally {
     clearTimeout(slow);
   }
@@ -36,17 +37,20 @@ function targetLine(kubeconfigs: readonly string[], dataDir: string): string | u
   return dataDir === defaults.dataDir ? dataDirLine(defaults) : undefined;
 }
 
-async function showProcesses(view: View): Promise<void> {
-  const { report, problems } = await readOwnStatus(view.dataDir);
+async function showProcesses(view: View): Promise<StatusProblems> {
+  const { name, report, problems } = await readOwnStatus(view.dataDir);
   if (report instanceof AppError) return failWith(report, problems, view);
   const isServed = report.processes.some(({ kind, ready, paused }) => kind === "apiserver" && ready && !paused);
   const history = isServed && report.kubeconfig !== undefined ? await readRetention([report.kubeconfig]) : undefined;
-  const text = [statusTable(report), ...historyLines(history), ...problemLines(problems)].join("\n");
-  view.context.out(`${view.isJson ? JSON.stringify({ ...report, history, problems }, null, 2) : text}\n`);
+  const list = await readProblemList(view.dataDir, report.kubeconfig === undefined ? [] : [report.kubeconfig]);
+  const shown = withOwnProblems(list, name, problems);
+  const text = [statusTable(report), ...historyLines(history), ...verdictLines(shown)].join("\n");
+  view.context.out(`${view.isJson ? statusJson({ ...report, history, ...shown }) : text}\n`);
+  return shown;
 }
 
 /** On a control plane its own problems are read directly, since they may be what keeps it from publishing them. */
-async function showMachines(kubeconfigs: readonly string[], view: View): Promise<void> {
+async function showMachines(kubeconfigs: readonly string[], view: View): Promise<StatusProblems> {
   const isOwnCluster = kubeconfigs[0] === machineAt(view.dataDir)?.kubeconfig("admin");
   const [own, status] = await Promise.all([
     isOwnCluster ? readOwnStatus(view.dataDir) : undefined,
@@ -56,10 +60,14 @@ async function showMachines(kubeconfigs: readonly string[], view: View): Promise
     }),
   ]);
   if (status instanceof AppError) return failWith(status, own?.problems ?? [], view);
-  const machines = status.machines.map((one) => (one.name === own?.name ? { ...one, problems: own.problems } : one));
+  const list = await readProblemList(isOwnCluster ? view.dataDir : undefined, kubeconfigs);
+  const reporting = status.machines.map((one) => (one.name === own?.name ? { ...one, problems: own.problems } : one));
+  const { shown, machines, unattributed } = withMachineProblems(list, reporting);
   const history = status.store.hasQuorum ? await readRetention(kubeconfigs) : undefined;
-  const all = { ...status, machines, history };
-  view.context.out(`${view.isJson ? machinesJson(all) : [machinesTable(all), ...historyLines(history)].join("\n")}\n`);
+  const table = machinesTable({ ...status, machines: reporting });
+  const text = [table, ...verdictLines({ ...shown, problems: unattributed }), ...historyLines(history)].join("\n");
+  view.context.out(`${view.isJson ? statusJson({ ...status, machines, history, ...shown }) : text}\n`);
+  return shown;
 }
 
 function historyLines(history: Retention | undefined): readonly string[] {

@@ -5,6 +5,7 @@ import { view } from "./view.ts";
 import { change, changes } from "./views/changes.ts";
 import { clock, revisionAt } from "./views/clock.ts";
 import { controlPlane } from "./views/control-plane.ts";
+import { clusterProblems, incidents } from "./views/incidents.ts";
 import { list } from "./views/list.ts";
 import { logs } from "./views/logs.ts";
 import { blame, causes, events, object } from "./views/object.ts";
@@ -20,6 +21,8 @@ export const operations = {
   session: view("nothing", session),
   outages: view("nothing", outages),
   controlPlane: view("nothing", controlPlane),
+  clusterProblems: view("nothing", clusterProblems),
+  incidents: view("nothing", incidents),
   problems: view("cluster", problems),
   list: view("cluster", list),
   object: view("cluster", object),

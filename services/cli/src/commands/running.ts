@@ -10,6 +10,7 @@ import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
 import { usageError } from "../arguments.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { showStatus } from "../show-status.ts";
+import { checkCode } from "../status-problems.ts";
 
 export const dataDirFlag = {
   "data-dir": { kind: "string", default: usualDataDir, help: "the cluster's data directory" },
@@ -18,6 +19,11 @@ export const dataDirFlag = {
 const statusFlags = {
   ...dataDirFlag,
   json: { kind: "bool", default: false, help: "print one JSON object" },
+  check: {
+    kind: "bool",
+    default: false,
+    help: "exit with 2 if the cluster has a problem, and with 3 if that is not known",
+  },
   all: { kind: "bool", default: false, help: "show all machines of the cluster, through its API" },
   kubeconfig: { kind: "string", default: "", help: "show all machines of the cluster in this kubeconfig" },
 } as const satisfies FlagSpec;
@@ -62,8 +68,8 @@ after keelson up. The data is kept.\n\n${flagsHelp(downFlags)}`,
 export const statusCommand: Command = {
   name: "status",
   summary: "show the status of a cluster's processes or machines",
-  help: `keelson status: show the state, role and revision of each process of a local cluster or of this machine, and any problem
-with its remedy. With --all or --kubeconfig, show all machines of a cluster.
+  help: `keelson status: show the state, role and revision of each process of a local cluster or of this machine, and the cluster's
+problems with their remedies. With --all or --kubeconfig, show all machines of a cluster.
 If there is no local cluster, it does so using $KUBECONFIG or ~/.kube/config.\n\n${flagsHelp(statusFlags)}`,
   flags: statusFlags,
   run: async (argv, context) => {
@@ -73,8 +79,8 @@ If there is no local cluster, it does so using $KUBECONFIG or ~/.kube/config.\n\
     const { values, given } = parsed;
     const dataDir = resolve(values["data-dir"]);
     const kubeconfigs = statusKubeconfigs({ ...values, dataDir, given }, context.env);
-    await showStatus(kubeconfigs, { dataDir, isJson: values.json, context });
-    return 0;
+    const shown = await showStatus(kubeconfigs, { dataDir, isJson: values.json, context });
+    return values.check ? checkCode(shown) : 0;
   },
 };
 

@@ -20,11 +20,14 @@ import {
   loadPodConfig,
   withSameCluster,
 } from "@keelson/control/user-kubeconfig";
-import { layoutOf, usualDataDir } from "@keelson/supervisor";
+import { layoutOf, machineSettings, usualDataDir } from "@keelson/supervisor";
 import { checkUsualKubeconfig, usualKubeconfig } from "../found-kubeconfig.ts";
 import type { ClusterName } from "./cluster-name.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
+
+/** On a control plane, it takes the place of a local cluster's. */
+const machineAdminKubeconfig = "/etc/kubernetes/admin.conf";
 
 export type KubeconfigChoice = {
   readonly dataDir: string | undefined;
@@ -118,5 +121,7 @@ function pathsOf(choice: KubeconfigChoice, env: Env): readonly string[] {
   const candidates = kubectlFiles(env);
   const found = candidates.filter((path) => existsSync(path));
   if (found.length > 0) return found;
+  if (!isKubectlConfigured(env) && [machineSettings, machineAdminKubeconfig].every(existsSync))
+    return [machineAdminKubeconfig];
   throw new AppError("cli.usage", `no kubeconfig at ${candidates.join(" or ")}: use --kubeconfig or --data-dir`);
 }

@@ -12,12 +12,20 @@ import { printable } from "./output.ts";
 const timeoutMs = 1_500;
 
 /** Undefined if the cluster does not say: it is down, runs on etcd, or the user may not ask. */
-export async function readRetention(kubeconfigs: readonly string[]): Promise<Retention | undefined> {
+export function readRetention(kubeconfigs: readonly string[]): Promise<Retention | undefined> {
+  return askQuickly<Retention>(kubeconfigs, "retention");
+}
+
+/** A resource of the history API, or undefined if there is no such answer soon. */
+export async function askQuickly<Answer>(
+  kubeconfigs: readonly string[],
+  resource: string,
+): Promise<Answer | undefined> {
   let api: ApiTransport | undefined;
   try {
     const config = loadUserKubeconfig(kubeconfigs, { readFile: readTextFile, terminal: createNodeTerminal() });
     api = new ApiTransport(config, { http: createNodeHttpClient(), clock: createNodeClock(), headers: {}, timeoutMs });
-    return await new HistoryClient(api).get<Retention>("retention");
+    return await new HistoryClient(api).get<Answer>(resource);
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     return undefined;

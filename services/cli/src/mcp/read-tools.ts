@@ -1,8 +1,9 @@
-// The tools `why`, `log`, `diff` and `blame`. Each runs the command of its name, and offers only flags that read.
+// The tools `why`, `incidents`, `log`, `diff` and `blame`. Each runs the command of its name, and offers only flags that read.
 import type { CallToolResult, McpServer } from "@modelcontextprotocol/server";
 import { z } from "zod";
 import { blameCommand } from "../commands/history/blame.ts";
 import { diffCommand } from "../commands/history/diff.ts";
+import { incidentsCommand } from "../commands/history/incidents.ts";
 import { logCommand } from "../commands/history/log.ts";
 import { whyCommand } from "../commands/history/why.ts";
 import { kindOrObject, moment, namedObject, namespaceName, skipLines, word } from "./arguments.ts";
@@ -14,9 +15,9 @@ export const readOnly = { readOnlyHint: true, destructiveHint: false } as const;
 
 const needsHistory = "Needs a history: a Keelson cluster, or a recording of another one.";
 
-/** Adds the four tools. */
+/** Adds the five tools. */
 export function addReadTools(server: McpServer, session: Session): void {
-  for (const add of [addWhy, addLog, addDiff, addBlame]) add(server, session);
+  for (const add of [addWhy, addIncidents, addLog, addDiff, addBlame]) add(server, session);
 }
 
 function addWhy(server: McpServer, session: Session): void {
@@ -38,6 +39,16 @@ what could not be checked. With a history, it also names the change behind a pro
       signal: mcpReq.signal,
     });
     return pagedResult(outcome, input.skipLines);
+  });
+}
+
+function addIncidents(server: McpServer, session: Session): void {
+  const description = `Lists what has failed among a Keelson cluster's machines and components, newest first: start, end, the workloads that were
+down, what the cluster did by itself, and what is left to do.`;
+  const inputSchema = z.strictObject({ since: moment.default("24h"), skipLines: skipLines.optional() });
+  server.registerTool("incidents", { description, inputSchema, annotations: readOnly }, async (input, { mcpReq }) => {
+    const invocation = { flags: { since: input.since }, args: [], signal: mcpReq.signal };
+    return pagedResult(await session.run(incidentsCommand, invocation), input.skipLines);
   });
 }
 

@@ -3,6 +3,7 @@ import { createNodeClock } from "@keelson/adapters/node";
 import { objectsAt, textAt } from "@keelson/api";
 import { AppError, closest } from "@keelson/base";
 import { ApiError, hasStatus } from "@keelson/control";
+import type { ProblemList } from "@keelson/findings/problems";
 import { displayName, isResource, type ObjectRef } from "@keelson/history";
 import { SecretMask } from "@keelson/history/redaction";
 import type { Explanation } from "@keelson/why";
@@ -14,6 +15,7 @@ import {
   type Report,
   type SavedState,
 } from "@keelson/why/examine";
+import { type IncidentReport, readIncidents, recentMs } from "@keelson/why/incidents";
 import type { Connection } from "../history/connection.ts";
 
 /** The problems of a scope. For one object in a cluster with a history, it also has the object's changes. */
@@ -21,6 +23,8 @@ export type Answer = {
   /** Undefined for an object whose kind is no longer served. */
   readonly report: Report | undefined;
   readonly explanation: Explanation | undefined;
+  /** Those of the last day that concern the cluster, or the object in question. */
+  readonly incidents: readonly IncidentReport[];
 };
 
 type Latest = { readonly atMs?: number; readonly oldest: { readonly atMs?: number } };
@@ -30,7 +34,7 @@ const candidatesMax = 500;
 
 /** Throws if the cluster cannot be reached, or if the object or the namespace is unknown to it and to its history. */
 export async function askWhy(connection: Connection, question: Question, logOptions: LogOptions): Promise<Answer> {
-  const latest = await latestOf(connection);
+  const latest = (await lacksQuorum(connection)) ? undefined : await latestOf(connection);
   const hasChanges = latest !== undefined && question.object !== undefined;
   const explanation = hasChanges ? await explanationOf(connection, question) : undefined;
   const saved = latest && savedStateOf(connection, latest);
@@ -44,12 +48,35 @@ export async function askWhy(connection: Connection, question: Question, logOpti
   try {
     const report = await examine({ api: connection.api, clock: createNodeClock() }, question, options);
     if (report.missing !== undefined && explanation === undefined) throw await notFound(connection, report.missing);
-    return { report, explanation: options.mask.maskAnswer(explanation) };
+    const incidents = await recentIncidents(connection, report);
+    return { report, explanation: options.mask.maskAnswer(explanation), incidents };
   } catch (error) {
     const isFormerKind = error instanceof AppError && error.code === "history.bad-request" && explanation !== undefined;
-    if (isFormerKind) return { report: undefined, explanation };
+    if (isFormerKind) return { report: undefined, explanation, incidents: [] };
     throw error;
   }
+}
+
+/** The history would only answer with an error then, and late. */
+async function lacksQuorum(connection: Connection): Promise<boolean> {
+  const list = await ofLiveCluster(connection, () => connection.get<Partial<ProblemList>>("problems"));
+  return list?.problems?.some(({ check }) => check === "Quorum") ?? false;
+}
+
+async function recentIncidents(connection: Connection, { scope, atMs }: Report): Promise<readonly IncidentReport[]> {
+  if (scope.type === "namespace") return [];
+  const about = scope.type === "object" ? scope.ref : undefined;
+  const question = { sinceMs: atMs - recentMs, nowMs: atMs, about, skipsActions: true };
+  return (await ofLiveCluster(connection, () => readIncidents(connection, question)))?.incidents ?? [];
+}
+
+/** Undefined unless it is a running Keelson cluster that lets the user read its problems. */
+async function ofLiveCluster<T>(connection: Connection, read: () => Promise<T>): Promise<T | undefined> {
+  if (connection.isFile || connection.recording !== undefined) return undefined;
+  return read().catch((error: unknown) => {
+    if (error instanceof ApiError && !hasStatus(error, 401)) return undefined;
+    throw error;
+  });
 }
 
 /** Undefined without a history. Upstream answers 403 to whoever has no rights on the group that it does not serve. */

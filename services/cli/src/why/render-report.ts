@@ -1,11 +1,14 @@
 // Lays a report out for a terminal: each root cause with what it breaks, its evidence, the change behind it and the next
 // command, and then what was checked. Pure. `Output.line` escapes the texts.
 import { humanAge } from "@keelson/api";
+import { counted } from "@keelson/base";
 import { type Change, displayName } from "@keelson/history";
 import type { Verdict } from "@keelson/why";
 import { type Effect, isUndoable, type Quote, quotesOf, type Report, type RootCause } from "@keelson/why/examine";
+import type { IncidentReport } from "@keelson/why/incidents";
 import type { Span } from "../history/output.ts";
 import { formatTime } from "../history/render.ts";
+import { clusterProblemLines, incidentLines } from "./render-incidents.ts";
 
 /** One line of output. */
 export type Line = readonly Span[];
@@ -29,13 +32,18 @@ const shownMax = {
   evidence: 3,
   suspects: 3,
   unknown: 4,
+  incidents: 5,
   characters: 240,
   remark: 600,
 } as const;
 const labelWidth = 9;
 
-/** The lines of a report. */
-export function renderReport(report: Report, layout: Layout): readonly Line[] {
+/** The lines of a report, with the recent incidents of its scope. */
+export function renderReport(
+  report: Report,
+  layout: Layout,
+  incidents: readonly IncidentReport[] = [],
+): readonly Line[] {
   const { problems } = report;
   const shown = layout.isComplete ? problems : problems.slice(0, shownMax.problems);
   const blocks = shown.map((problem, index) => {
@@ -44,24 +52,44 @@ export function renderReport(report: Report, layout: Layout): readonly Line[] {
   });
   const hidden = problems.length - shown.length;
   const rest = hidden === 0 ? [] : [[[`… and ${hidden} more; --all shows them`]]];
-  const sections = [headline(report, layout), ...blocks, ...rest].filter((lines) => lines.length > 0);
+  const ofCluster = report.clusterProblems.map((problem) => clusterProblemLines(problem, report.atMs));
+  const past = recentIncidentLines(report, layout, incidents);
+  const sections = [headline(report, layout, incidents.length), ...ofCluster, ...blocks, ...rest, past].filter(
+    (lines) => lines.length > 0,
+  );
   const apart = sections.flatMap((lines, index) => (index === 0 ? lines : [[], ...lines]));
-  return [...apart, ...(problems.length > 0 ? [[]] : []), ...coverageLines(report, layout)];
+  return [
+    ...apart,
+    ...(problems.length + ofCluster.length + past.length > 0 ? [[]] : []),
+    ...coverageLines(report, layout),
+  ];
 }
 
-function headline(report: Report, { isSaved }: Layout): readonly Line[] {
+function recentIncidentLines({ atMs }: Report, layout: Layout, incidents: readonly IncidentReport[]): readonly Line[] {
+  if (incidents.length === 0) return [];
+  const shown = layout.isComplete ? incidents : incidents.slice(0, shownMax.incidents);
+  return [
+    [["bold", `${counted(incidents.length, "incident")} in the last 24 hours; keelson incidents has the details.`]],
+    ...shown.flatMap((incident) => incidentLines(incident, atMs, ["down", "volume"])),
+  ];
+}
+
+function headline(report: Report, { isSaved }: Layout, incidentCount: number): readonly Line[] {
   const { scope, problems, health, findings, subject } = report;
   const when = isSaved ? ` as of ${formatTime(report.atMs)} UTC` : "";
   if (scope.type !== "object") {
     const where = scope.type === "all" ? "the cluster" : `the namespace ${scope.namespace}`;
-    if (health === "healthy") return [[["green", `No problem in ${where}${when}.`]]];
+    const after = incidentCount === 0 ? "" : ` now, after ${counted(incidentCount, "incident")}`;
+    if (health === "healthy") return [[["green", `No problem in ${where}${when}${after}.`]]];
     if (health === "unknown")
       return [[["yellow", `No problem found in ${where}${when}, but not everything is known.`]]];
-    return [[["bold", `${problems.length} ${problems.length === 1 ? "problem" : "problems"} in ${where}${when}`]]];
+    const count = problems.length + (scope.type === "all" ? report.clusterProblems.length : 0);
+    return [[["bold", `${counted(count, "problem")} in ${where}${when}`]]];
   }
   const own = findings.filter(({ id }) => subject.includes(id));
   const name = displayName(scope.ref);
   if (own.length === 0 && health === "healthy") return [[["green", `${name} is healthy${when}.`]]];
+  if (own.length === 0 && health === "problems") return [];
   if (own.length === 0) return [[["yellow", `No problem found with ${name}${when}, but not everything is known.`]]];
   // A finding that is a root cause gets its own block.
   return own
@@ -97,7 +125,7 @@ function problemLines(problem: RootCause, setting: Setting): readonly Line[] {
     ...historyRows(problem.history, layout),
     ...(problem.advice === undefined
       ? []
-      : [["advice", problem.advice.replace("kubectl", (word) => word + layout.kubectlFlags)] as const]),
+      : [["advice", problem.advice.replaceAll('"kubectl', (word) => word + layout.kubectlFlags)] as const]),
     ["next", problem.next.replace(/^kubectl/, (word) => word + layout.kubectlFlags)],
     ...undoRows(problem, layout),
   ];

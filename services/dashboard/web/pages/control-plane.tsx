@@ -1,6 +1,7 @@
 // The control plane as it is now: the store's Raft members, the other leaders, the history and the certificates.
 import type { ReactNode } from "react";
 import type { ControlPlane } from "../../src/views/control-plane.ts";
+import { ClusterProblems } from "../components/cluster-problems.tsx";
 import { Page } from "../components/controls.tsx";
 import { Badge, Facts, Section, SimpleTable } from "../components/labels.tsx";
 import { Loaded, Notice } from "../components/states.tsx";
@@ -18,10 +19,10 @@ export function ControlPlanePage(): ReactNode {
   return (
     <Page title="Control plane">
       {at !== undefined && <Notice tone="none">This page always shows the present.</Notice>}
+      <ClusterProblems />
       <Loaded from={useOperation("controlPlane", {})}>
-        {({ members, leaders, certificates, apiServers, server, problems, retention }) => (
+        {({ members, leaders, certificates, apiServers, server, retention }) => (
           <>
-            {problems.length > 0 && <MachineProblems problems={problems} />}
             {retention?.warnings.map((warning) => (
               <Notice key={warning} tone="pending">
                 {capitalized(warning)}
@@ -88,31 +89,6 @@ export function ControlPlanePage(): ReactNode {
         )}
       </Loaded>
     </Page>
-  );
-}
-
-function MachineProblems({ problems }: Pick<ControlPlane, "problems">): ReactNode {
-  return (
-    <Section title="Problems of machines">
-      <SimpleTable
-        columns={["Machine", "Problem", "Remedy"]}
-        rows={problems.map(({ machine, message, remedy }) => [
-          machine,
-          capitalized(message),
-          <Remedy key="remedy" text={remedy} />,
-        ])}
-      />
-    </Section>
-  );
-}
-
-function Remedy({ text }: { readonly text: string }): ReactNode {
-  const [advice, ...commands] = text.split("\n");
-  return (
-    <>
-      {advice}
-      {commands.length > 0 && <pre>{commands.map((command) => command.trim()).join("\n")}</pre>}
-    </>
   );
 }
 

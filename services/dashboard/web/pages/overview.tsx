@@ -2,6 +2,7 @@
 import { type ReactNode, use } from "react";
 import type { Diagnosis } from "../../src/views/diagnosis.ts";
 import type { Overview, Tally } from "../../src/views/problems.ts";
+import { ClusterProblems } from "../components/cluster-problems.tsx";
 import { Page } from "../components/controls.tsx";
 import { healthNames } from "../components/labels.tsx";
 import { ProblemList } from "../components/problems.tsx";
@@ -20,6 +21,7 @@ export function OverviewPage(): ReactNode {
   const hasHistory = use(SessionContext)?.hasHistory === true;
   return (
     <Page title="Overview" note={scope.namespace || "All namespaces"}>
+      {scope.at === undefined && <ClusterProblems />}
       <Loaded from={useOperation("problems", scope)}>{(overview) => <Health overview={overview} />}</Loaded>
       <div className="section-heading">
         <h2>Latest changes</h2>

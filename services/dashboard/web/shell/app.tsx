@@ -9,6 +9,7 @@ import { useConnectionStatus, useOperation } from "../connection/use-operation.t
 import { ObjectPage } from "../object/object-page.tsx";
 import { ChangePage, ChangesPage } from "../pages/changes.tsx";
 import { ControlPlanePage } from "../pages/control-plane.tsx";
+import { IncidentsPage } from "../pages/incidents.tsx";
 import { ListPage } from "../pages/list.tsx";
 import { LogsPage } from "../pages/logs.tsx";
 import { OverviewPage } from "../pages/overview.tsx";
@@ -109,6 +110,7 @@ function Pages(): ReactNode {
       </Route>
       <Route path="/timeline" component={TimelinePage} />
       <Route path="/logs" component={LogsPage} />
+      <Route path="/incidents" component={IncidentsPage} />
       <Route path="/control-plane" component={ControlPlanePage} />
       <Route path="/objects/:resource">{({ resource }) => <ListPage key={resource} resource={resource} />}</Route>
       <Route path="/objects/:resource/:namespace/:name/:tab?">

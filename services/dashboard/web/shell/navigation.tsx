@@ -12,6 +12,7 @@ export const pages: readonly { readonly path: string; readonly title: string; re
   { path: "/timeline", title: "Timeline", icon: "timeline" },
   { path: "/logs", title: "Logs", icon: "logs" },
   { path: "/control-plane", title: "Control plane", icon: "members" },
+  { path: "/incidents", title: "Incidents", icon: "clock" },
 ];
 
 const sections: Readonly<Record<string, readonly string[]>> = {

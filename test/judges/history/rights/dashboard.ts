@@ -68,6 +68,8 @@ export const dashboardParameters: {
   usage: (some) => ({ ...object(some, "pods"), spanMs }),
   terminal: (some) => ({ target: target(some, "pods"), container: "app" }),
   controlPlane: () => ({}),
+  clusterProblems: () => ({}),
+  incidents: () => ({ spanMs }),
   editableYaml: (some) => ({ target: target(some) }),
   preview: action,
   // Only a change that leaves the generator's objects where they are.

@@ -18,6 +18,7 @@ import { builtinRef, keyOfRef, type ObjectRef } from "@keelson/history";
 import type { HistoryClient } from "@keelson/history/client";
 import { SecretMask } from "@keelson/history/redaction";
 import { changesBehind, findingsFromPast } from "./changes-behind.ts";
+import { isInScope, readClusterState, unlistedCluster } from "./cluster-problems.ts";
 import { ClusterReader, forbidden } from "./cluster-reader.ts";
 import { discover, kindNamed, type Served } from "./discovery.ts";
 import { clusterLogsMax, logRoundsMax, logsMsMax, namespaceLogsMax, roundsMax } from "./limits.ts";
@@ -65,12 +66,39 @@ export type ExamineOptions = LogOptions & {
  */
 export async function examine(access: Access, question: Question, options: ExamineOptions): Promise<Report> {
   const requests = new Requests(access);
-  const served = await discover(requests);
+  const [served, cluster] = await Promise.all([
+    discover(requests),
+    options.saved === undefined ? readClusterState(requests) : unlistedCluster,
+  ]);
+  const asked = scopeOf(served, question);
+  const report = cluster.hasQuorum
+    ? await examineObjects({ requests, served, asked, unknown: asked.type === "all" ? cluster.unknown : [] }, options)
+    : unreadReport(asked, requests.nowMs());
+  const hasProblem = cluster.problems.some((problem) => isInScope(problem, report.scope));
+  return { ...report, clusterProblems: cluster.problems, health: hasProblem ? "problems" : report.health };
+}
+
+function unreadReport(scope: Scope, atMs: number): Report {
+  const ref = builtinRef("namespaces", "", "");
+  const unknown = [{ reason: "Unreadable", ref, text: "no object can be read while the store has no quorum" } as const];
+  const diagnosis = { findings: [], subject: [], checked: [], unknown, missed: [] };
+  return reportOf(diagnosis, { scope, atMs, problems: [], skipsLogs: false });
+}
+
+type Start = {
+  readonly requests: Requests;
+  readonly served: Served;
+  readonly asked: Scope;
+  /** What is not known of the cluster itself. */
+  readonly unknown: readonly Unknown[];
+};
+
+async function examineObjects(start: Start, options: ExamineOptions): Promise<Report> {
+  const { requests, served, asked } = start;
   const { saved, history, mask = new SecretMask() } = options;
   const reader = new ClusterReader(requests, served, saved);
   // The time is taken first. After a long read, what was read early would seem to have stalled meanwhile.
   const atMs = saved?.atMs ?? requests.nowMs();
-  const asked = scopeOf(served, question);
   const scope = await narrowed(reader, asked, options.fallbackNamespace);
   await reader.read(firstReads(served, scope).filter((read) => !reader.hasTried(read)));
 
@@ -92,6 +120,7 @@ export async function examine(access: Access, question: Question, options: Exami
   const unknown = [
     ...(scope === asked ? [] : [otherNamespaces]),
     ...(saved === undefined ? [] : gapsAt(saved)),
+    ...start.unknown,
     ...diagnosis.unknown,
     ...unavailableGroups(served),
   ];

@@ -1,5 +1,6 @@
 // The answer of an examination, as the command line and the dashboard show it and as `keelson why --json` prints it.
 import type { Checked, Diagnosis, Finding, Scope, Unknown, Unreadable } from "@keelson/findings";
+import type { ClusterProblem } from "@keelson/findings/problems";
 import type { ObjectRef } from "@keelson/history";
 import type { Verdict } from "../diagnosis/verdict.ts";
 import { checkedText, overTexts, skippedLogsText, underwayTexts, unknownTexts } from "./wording.ts";
@@ -33,6 +34,8 @@ export type Report = {
   readonly health: Health;
   /** The most important first. */
   readonly problems: readonly RootCause[];
+  /** The problems of a Keelson cluster itself, as `keelson status` lists them. They decide `health` only for the cluster and its nodes. */
+  readonly clusterProblems: readonly ClusterProblem[];
   /** All findings. `causes` and `effects` refer to their identities. */
   readonly findings: readonly Finding[];
   /** For a scope of one object, the identities of its own findings. */
@@ -73,6 +76,7 @@ export function reportOf(
     atMs,
     health: problems.length > 0 ? "problems" : isProved ? "healthy" : "unknown",
     problems,
+    clusterProblems: [],
     findings,
     subject,
     checked,

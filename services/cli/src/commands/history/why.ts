@@ -123,13 +123,13 @@ async function explainProblems(run: WhyRun, object: string | undefined): Promise
     import("../../why/ask.ts"),
     import("../../why/render-report.ts"),
   ]);
-  const { report, explanation } = await askWhy(connection, { object, namespace }, logOptionsOf(values));
+  const { report, explanation, incidents } = await askWhy(connection, { object, namespace }, logOptionsOf(values));
   await printLimits(connection, output, ...extentsOf(report, connection));
   const steps = explanation?.steps.filter(({ isReport }) => values.all || !isReport) ?? [];
-  if (output.isJson) output.json({ ...report, ...(explanation && { ...explanation, steps }) });
+  if (output.isJson) output.json({ ...report, incidents, ...(explanation && { ...explanation, steps }) });
   else {
     if (report !== undefined && report.missing === undefined)
-      for (const line of renderReport(report, layoutFor(run))) output.line(...line);
+      for (const line of renderReport(report, layoutFor(run), incidents)) output.line(...line);
     else output.line(["bold", `${explanation?.object} no longer exists.`]);
     if (explanation !== undefined) printSteps(run, { ...explanation, steps });
     output.nameCluster("out");
