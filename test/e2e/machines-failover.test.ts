@@ -2,8 +2,10 @@
 // cluster or on a shared volume, whatever happens to their machine, and that they do without the kernel's fence.
 //
 // KEELSON_FAULTS and KEELSON_TIMED_FAULTS set the numbers of faults, KEELSON_FAULT_KINDS (with commas) their kinds, and
-// KEELSON_SEED their moments. Each fault's times are printed, and appended as JSON to the file KEELSON_FAULT_LOG.
+// KEELSON_SEED their moments. No fault begins after KEELSON_FAULT_MINUTES. The times of each fault that passes are printed,
+// and appended as JSON to the file KEELSON_FAULT_LOG, so that a long series can run in pieces.
 import { appendFileSync } from "node:fs";
+import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createPrng, must } from "@keelson/base";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -25,6 +27,7 @@ const series = (names: readonly FaultName[], length: number) =>
 const timed = series(timedKinds, Number(env["KEELSON_TIMED_FAULTS"] ?? 4));
 const judged = series(kinds, Number(env["KEELSON_FAULTS"] ?? 33));
 const reason = whyNoMachine() ?? whyNoNetworkDisks() ?? (onPath("go") ? undefined : "needs go");
+const endMs = Date.now() + Number(env["KEELSON_FAULT_MINUTES"] ?? Infinity) * 60_000;
 const failoverLimitMs = 90_000;
 
 describe.skipIf(reason !== undefined)("fenced failover", { timeout: 300_000 }, () => {
@@ -38,7 +41,8 @@ describe.skipIf(reason !== undefined)("fenced failover", { timeout: 300_000 }, (
   }, 900_000);
   afterAll(() => cluster.close(), 120_000);
 
-  test.for(timed)("timed fault $index, $kind: every workload moves", async ({ kind }) => {
+  test.for(timed)("timed fault $index, $kind: every workload moves", async ({ kind }, { skip }) => {
+    skip(Date.now() > endMs, "the time is up");
     const site = await prepare();
     const web = cluster.watchWeb(by);
     await eventually("the watch", () => Promise.resolve(web.readyMs.has(site.machine)));
@@ -49,11 +53,12 @@ describe.skipIf(reason !== undefined)("fenced failover", { timeout: 300_000 }, (
     const isMoved = (): boolean => web.readyMs.has(by) && hasMoved(identities, startedMs);
     await eventually("every workload to move", () => Promise.resolve(isMoved()), failoverLimitMs).finally(web.stop);
     await recover(site, kind, heal);
-    report({ kind, isTimed: true, web: (web.readyMs.get(by) ?? 0) - startedMs, ...successionsSince(startedMs) });
     await expectNoInterleaving();
+    report({ kind, isTimed: true, web: (web.readyMs.get(by) ?? 0) - startedMs, ...successionsSince(startedMs) });
   });
 
-  test.for(judged)("fault $index, $kind: no two holders interleave", async ({ kind }) => {
+  test.for(judged)("fault $index, $kind: no two holders interleave", async ({ kind }, { skip }) => {
+    skip(Date.now() > endMs, "the time is up");
     const site = await prepare();
     const startedMs = Date.now();
     const heal = await faults[kind].inject(site);
@@ -63,8 +68,8 @@ describe.skipIf(reason !== undefined)("fenced failover", { timeout: 300_000 }, (
       await sleep(prng.below(1_000));
     } else await sleep(3_000 + prng.below(4_000));
     await recover(site, kind, heal);
-    report({ kind, isTimed: false, ...successionsSince(startedMs) });
     await expectNoInterleaving();
+    report({ kind, isTimed: false, ...successionsSince(startedMs) });
   });
 
   test("without the kernel's rules, the same check fails", async () => {
@@ -128,7 +133,7 @@ describe.skipIf(reason !== undefined)("fenced failover", { timeout: 300_000 }, (
 });
 
 function report(result: object): void {
-  const line = `${JSON.stringify({ seed, at: new Date().toISOString(), ...result })}\n`;
+  const line = `${JSON.stringify({ seed, at: new Date().toISOString(), load: loadavg()[0], ...result })}\n`;
   process.stdout.write(line);
   if (env["KEELSON_FAULT_LOG"] !== undefined) appendFileSync(env["KEELSON_FAULT_LOG"], line);
 }
