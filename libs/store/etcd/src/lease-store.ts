@@ -27,6 +27,11 @@ export class LeaseStore implements LeaseView {
     return this.#leases.get(id);
   }
 
+  /** In no particular order. */
+  all(): readonly LeaseInfo[] {
+    return [...this.#leases.values()];
+  }
+
   list(): readonly LeaseInfo[] {
     return [...this.#leases.values()].sort(byDeadline);
   }

@@ -4,7 +4,7 @@ import type { Tables } from "@keelson/mvcc";
 import { storepb } from "@keelson/wire";
 import { ancestorsMax } from "./limits.ts";
 
-const key = utf8("lineage");
+export const lineageKey = utf8("lineage");
 
 export class LineageStore {
   readonly #tables: Tables;
@@ -14,7 +14,7 @@ export class LineageStore {
 
   constructor(tables: Tables) {
     this.#tables = tables;
-    this.#lineage = storepb.Lineage.decode(tables.settings.get(key) ?? emptyBytes);
+    this.#lineage = storepb.Lineage.decode(tables.settings.get(lineageKey) ?? emptyBytes);
   }
 
   get(): storepb.Lineage {
@@ -24,7 +24,7 @@ export class LineageStore {
   set(lineage: storepb.Lineage): void {
     if (this.#lineage.id !== "" && this.#lineage.id !== lineage.id) this.formerIds.push(this.#lineage.id);
     this.#lineage = lineage;
-    this.#tables.settings.put(key, storepb.Lineage.encode(lineage));
+    this.#tables.settings.put(lineageKey, storepb.Lineage.encode(lineage));
   }
 }
 

@@ -4,6 +4,7 @@ import type { OrderedStorage } from "@keelson/ports";
 import { clearTables, type Generation, MvccStore, type MvccStoreOptions, openTables } from "@keelson/mvcc";
 import { AlarmStore } from "./alarm-store.ts";
 import { AuthStore } from "./auth-store.ts";
+import type { ContentMark } from "./content-hash.ts";
 import { ReceivedFiles } from "./copy/received-files.ts";
 import { LeaseStore } from "./lease-store.ts";
 import { LineageStore } from "./lineage-store.ts";
@@ -17,6 +18,8 @@ export interface StateInstance {
   readonly auth: AuthStore;
   readonly lineage: LineageStore;
   readonly sessions: SessionTable;
+  /** The contents at the last entry that asked for a comparison. */
+  contentMark: ContentMark | undefined;
   /** A snapshot has replaced it. Its tables are emptied, so nothing of it may be read any more. */
   isReplaced: boolean;
 }
@@ -40,6 +43,7 @@ export function openState(storage: OrderedStorage, generation: Generation, optio
     auth: new AuthStore(tables),
     lineage: new LineageStore(tables),
     sessions: new SessionTable(store),
+    contentMark: undefined,
     isReplaced: false,
   };
 }

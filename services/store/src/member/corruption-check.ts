@@ -1,65 +1,168 @@
-// The periodic corruption check. The leader compares the members' state hashes at one revision. The most common hash is
-// taken as correct, and every other member gets the CORRUPT alarm, which blocks writes until an operator disarms it. A
-// lagging or unreachable member is compared next time.
-import type { Member } from "@keelson/replication";
+// Compares a member with the voters, to find what no checksum can: a bug, or damage from before there were checksums.
+//
+// Each member judges only itself. If a majority of the voters has another hash, it reports damage, and is repaired while they
+// go on. If hashes differ and none has a majority, nobody knows who is right: it raises the CORRUPT alarm, which stops
+// writes, and disarms it once a majority has its contents.
+//
+// Two hashes are compared. The state hash covers the changes that were applied, and costs nothing. The content hash reads all
+// that a member holds, at an entry that the leader proposes for that purpose.
+import { AppError } from "@keelson/base";
+import type { StoreState } from "@keelson/etcd";
+import { type Counter, DamageError, type Scope } from "@keelson/ports";
+import type { HashPoint } from "@keelson/replication";
 import { etcdserverpb } from "@keelson/wire";
-import { corruptionCheckMs, corruptionSettleMs } from "./limits.ts";
+import {
+  comparisonBytesPerSecond,
+  comparisonIntervalMsMin,
+  corruptionCheckMs,
+  corruptionSettleMs,
+  disputedRoundsMax,
+  sweepPauseMs,
+} from "./limits.ts";
 import type { StoreNode } from "./store-node.ts";
 
 const { CORRUPT } = etcdserverpb.AlarmType;
-const { ACTIVATE } = etcdserverpb.AlarmAction;
+const { ACTIVATE, DEACTIVATE } = etcdserverpb.AlarmAction;
+
+/** `undecided`: the answers are too few, but all agree. `disputed`: they differ, and none has a majority. */
+export type Verdict = "sound" | "outvoted" | "disputed" | "undecided";
+
+/** `votes` are the hashes of the voters that have answered, with `own` if this member is one. */
+export function verdictOf(own: number, votes: readonly number[], voters: number): Verdict {
+  const winner = votes.find((hash) => 2 * votes.filter((other) => other === hash).length > voters);
+  if (winner !== undefined) return winner === own ? "sound" : "outvoted";
+  return votes.every((hash) => hash === own) ? "undecided" : "disputed";
+}
+
+/** This member's hash; undefined if it does not have that one, or not yet. */
+export function hashAt(state: StoreState, { revision, index }: HashPoint): number | undefined {
+  if (revision !== undefined) return unlessUnreadable(() => state.openRevision(revision)?.stateHash);
+  return state.contentMark?.index === index ? state.contentMark.result : undefined;
+}
 
 /** Runs until the member stops. */
 export function runCorruptionCheck(node: StoreNode): void {
-  const { state, group, options } = node;
-  const checks = options.telemetry.metrics.counter("keelson_store_corruption_checks_total", "Corruption checks run.");
-  options.scope.run("corruption-check", async (scope) => {
-    while (!scope.stopped) {
-      await scope.sleep(corruptionCheckMs);
-      if (scope.stopped || !group.isConfirmedLeader()) continue;
-      const { revision } = state;
-      await scope.sleep(corruptionSettleMs); // let the others apply it
-      const hashes = await collect(node, revision);
-      checks.add(1);
-      for (const member of disagreeing(hashes)) await raise(node, member, revision);
+  const { scope, telemetry } = node.options;
+  const checks = telemetry.metrics.counter("keelson_store_corruption_checks_total", "Corruption checks run.");
+  scope.run("compare-changes", (loop) => compareChanges(node, new Comparison(node, "changes", checks), loop));
+  scope.run("compare-contents", (loop) => compareContents(node, new Comparison(node, "contents", checks), loop));
+  scope.run("mark-contents", (loop) => markContents(node, loop));
+}
+
+async function compareChanges({ state }: StoreNode, comparison: Comparison, scope: Scope): Promise<void> {
+  for (let agreed = 0; !scope.stopped;) {
+    await scope.sleep(corruptionCheckMs);
+    const { revision } = state;
+    const own = scope.stopped || revision === agreed ? undefined : hashAt(state, { revision });
+    if (own === undefined) continue;
+    await scope.sleep(corruptionSettleMs); // let the others apply it
+    if ((await comparison.judge({ revision }, own)) === "sound") agreed = revision;
+  }
+}
+
+async function compareContents(node: StoreNode, comparison: Comparison, scope: Scope): Promise<void> {
+  for (let agreed = 0, hashed = 0; !scope.stopped;) {
+    await scope.sleep(corruptionCheckMs);
+    const mark = node.state.contentMark;
+    if (mark === undefined || mark.index === agreed) continue;
+    if (mark.index !== hashed) {
+      hashed = mark.index;
+      const steps = mark.hash();
+      while (!scope.stopped && unlessUnreadable(() => steps.next().done) === false) await scope.sleep(sweepPauseMs);
     }
-  });
+    if (mark.result === undefined || (await comparison.judge({ index: mark.index }, mark.result)) !== "sound") continue;
+    agreed = mark.index;
+    await setOwnAlarm(node, DEACTIVATE);
+  }
 }
 
-async function collect({ state, group, options }: StoreNode, revision: number): Promise<Map<bigint, number>> {
-  const { memberId, members } = group.status();
-  const own = state.openRevision(revision)?.stateHash;
-  if (own === undefined) return new Map(); // nothing was written yet, or it was swept
-  const hashes = new Map([[memberId, own]]);
-  const ask = async (member: Member): Promise<void> => {
-    try {
-      const hash = await group.askStateHash(member, revision);
-      if (hash !== undefined) hashes.set(member.id, hash);
-    } catch (error) {
-      options.telemetry.logger.log("debug", "could not get a member's state hash", { cause: error });
+/** A new leader asks for a comparison at once, and then as often as the size of the store allows. */
+async function markContents({ state, group, proposer, options }: StoreNode, scope: Scope): Promise<void> {
+  for (let dueMs = 0; !scope.stopped;) {
+    await scope.sleep(corruptionCheckMs);
+    const nowMs = options.clock.monoMs();
+    const isAsking = !scope.stopped && group.isConfirmedLeader() && group.status().members.length > 1;
+    if (!isAsking) dueMs = 0;
+    if (!isAsking || nowMs < dueMs) continue;
+    dueMs = nowMs + comparisonIntervalMsMin + (1_000 * state.liveBytes) / comparisonBytesPerSecond;
+    await proposer.propose({ timeMark: { comparesContents: true } }).catch((error: unknown) => {
+      options.telemetry.logger.log("debug", "could not propose a comparison", { cause: error });
+    });
+  }
+}
+
+/** One series of comparisons. */
+class Comparison {
+  readonly #node: StoreNode;
+  readonly #subject: "changes" | "contents";
+  readonly #checks: Counter;
+  #disputedRounds = 0;
+
+  constructor(node: StoreNode, subject: "changes" | "contents", checks: Counter) {
+    this.#checks = checks;
+    this.#node = node;
+    this.#subject = subject;
+  }
+
+  /** Compares this member's hash with the voters', and acts on the result. */
+  async judge(point: HashPoint, own: number): Promise<Verdict> {
+    const { group, options } = this.#node;
+    const { logger } = options.telemetry;
+    const verdict = await this.#poll(point, own);
+    // A member without a leader may be one of a superseded history, whose differences are no damage.
+    if (options.scope.stopped || group.leader === undefined) return "undecided";
+    this.#checks.add(1, { of: this.#subject, result: verdict });
+    this.#disputedRounds = verdict === "disputed" ? this.#disputedRounds + 1 : 0;
+    const where = point.index === undefined ? `revision ${point.revision}` : `entry ${point.index}`;
+    if (verdict === "outvoted") {
+      const problem = `its ${this.#subject} at ${where} differ from those of the majority`;
+      options.onFatal(new DamageError({ file: "data", problem }));
+    } else if (this.#disputedRounds >= disputedRoundsMax && !group.isLearner && !hasOwnAlarm(this.#node)) {
+      logger.log("error", `the members' ${this.#subject} at ${where} differ, and no majority agrees`);
+      await setOwnAlarm(this.#node, ACTIVATE);
     }
-  };
-  await Promise.all(members.filter(({ id }) => id !== memberId).map(ask));
-  return hashes;
+    return verdict;
+  }
+
+  /** Asks one voter after another, because among three the first answer usually decides. */
+  async #poll(point: HashPoint, own: number): Promise<Verdict> {
+    const { group, options } = this.#node;
+    const { memberId, members } = group.status();
+    const voters = members.filter(({ isLearner }) => !isLearner);
+    const peers = voters.filter(({ id }) => id !== memberId);
+    const votes = peers.length < voters.length ? [own] : [];
+    for (const peer of peers) {
+      if (options.scope.stopped || ["sound", "outvoted"].includes(verdictOf(own, votes, voters.length))) break;
+      const hash = await group.askStateHash(peer, point).catch((error: unknown) => {
+        options.telemetry.logger.log("debug", "could not get a member's hash", { cause: error });
+      });
+      if (hash !== undefined) votes.push(hash);
+    }
+    return verdictOf(own, votes, voters.length);
+  }
 }
 
-/** The members whose hash differs from the most common one. */
-export function disagreeing(hashes: ReadonlyMap<bigint, number>): bigint[] {
-  const counts = new Map<number, number>();
-  for (const hash of hashes.values()) counts.set(hash, (counts.get(hash) ?? 0) + 1);
-  const most = Math.max(0, ...counts.values());
-  const commonest = [...counts].filter(([, count]) => count === most).map(([hash]) => hash);
-  // In a tie it is unknown which side is right, so all members are reported.
-  return [...hashes].filter(([, hash]) => commonest.length > 1 || hash !== commonest[0]).map(([id]) => id);
+function hasOwnAlarm({ state, options }: StoreNode): boolean {
+  return state.alarms.some(({ alarm, memberID }) => alarm === CORRUPT && memberID === options.raft.memberId);
 }
 
-async function raise({ state, proposer, options }: StoreNode, member: bigint, revision: number): Promise<void> {
-  const { logger } = options.telemetry;
-  if (state.alarms.some(({ alarm, memberID }) => alarm === CORRUPT && memberID === member)) return;
-  logger.log("error", "a member's state hash differs from the others'", { member: member.toString(16), revision });
+async function setOwnAlarm(node: StoreNode, action: typeof ACTIVATE | typeof DEACTIVATE): Promise<void> {
+  const { raft, telemetry } = node.options;
+  if (hasOwnAlarm(node) === (action === ACTIVATE)) return;
   try {
-    await proposer.propose({ alarm: { action: ACTIVATE, alarm: CORRUPT, memberID: member } });
+    await node.proposer.propose({ alarm: { action, alarm: CORRUPT, memberID: raft.memberId } });
+    if (action === DEACTIVATE) telemetry.logger.log("warn", "disarmed CORRUPT: a majority has this member's contents");
   } catch (error) {
-    logger.log("warn", "could not raise the alarm", { cause: error }); // the next comparison tries again
+    telemetry.logger.log("warn", "could not change the alarm CORRUPT", { cause: error }); // the next comparison tries again
+  }
+}
+
+/** The state has reported any damage that `read` meets. */
+function unlessUnreadable<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof DamageError || (error instanceof AppError && error.retryable)) return undefined;
+    throw error;
   }
 }

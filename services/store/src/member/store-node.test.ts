@@ -6,8 +6,7 @@ import { RpcError } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Cluster, ids } from "../../../../test/sim/store/virtual-cluster.ts";
-import { disagreeing } from "./corruption-check.ts";
-import { corruptionCheckMs, quotaCacheMs } from "./limits.ts";
+import { quotaCacheMs } from "./limits.ts";
 import type { StoreNode } from "./store-node.ts";
 
 let cluster: Cluster;
@@ -203,32 +202,6 @@ describe("a member that was away", () => {
     expect(node.state.leases.count).toBe(0);
     expect(await cluster.has(leader, "leased")).toBe(false);
   }, 30_000);
-});
-
-describe("the comparison of states", () => {
-  it("raises CORRUPT for the member that differs, and for nobody while all agree", async () => {
-    const leader = await cluster.leader();
-    await cluster.put(leader, "before");
-    await cluster.clock.advance(2 * corruptionCheckMs);
-    expect(leader.state.alarms).toEqual([]);
-    const follower = await cluster.follower();
-    const damaged = follower.options.raft.memberId;
-    const openRevision = follower.state.openRevision.bind(follower.state);
-    Object.defineProperty(follower.state, "openRevision", {
-      value: (revision: number) => {
-        const record = openRevision(revision);
-        return record === undefined ? undefined : { stateHash: record.stateHash ^ 1 };
-      },
-    });
-    await cluster.clock.advance(2 * corruptionCheckMs);
-    expect(leader.state.alarms).toEqual([{ memberID: damaged, alarm: etcdserverpb.AlarmType.CORRUPT }]);
-    expect(leader.corrupt()).toBe(true);
-  });
-
-  it("names who is not of the majority, and both halves where there is none", () => {
-    const of = (...hashes: number[]) => disagreeing(new Map(hashes.map((hash, i) => [BigInt(i + 1), hash])));
-    expect([of(), of(5), of(5, 5, 5), of(5, 6, 5), of(5, 6)]).toEqual([[], [], [], [2n], [1n, 2n]]);
-  });
 });
 
 describe("a member whose WAL cannot grow", () => {
