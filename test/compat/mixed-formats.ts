@@ -1,5 +1,5 @@
-// A member of an earlier release with data format 3, in one cluster with today's members. Each in turn falls behind and receives
-// a snapshot from another; in the end all have the same revisions and state hashes.
+// A member of an earlier release with data format 3 or 4, in one cluster with today's members. Each in turn falls behind and receives
+// a snapshot from another, which is a dump or a copy; in the end all have the same revisions and state hashes.
 import { join } from "node:path";
 import { utf8 } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
@@ -12,10 +12,10 @@ const flags = { "snapshot-count": "20", "snapshot-catchup-entries": "5" };
 const valueSizes = [10, 600, 1_024, 4_096, 30_000];
 
 /** `earlier`: the earlier release's `main.ts`. Returns the problems. */
-export async function mixedFormats(earlier: string): Promise<string[]> {
+export async function mixedFormats(earlier: string, format: "3" | "4"): Promise<string[]> {
   const store = new StoreProcesses(await freePorts(9), { flags });
   const launches: Readonly<Record<number, SpawnOptions>> = {
-    1: { main: earlier, flags: { "data-format": "3" } },
+    1: { main: earlier, flags: { "data-format": format } },
   };
   const start = (member: number): void => store.spawn(member, launches[member]);
   const problems: string[] = [];

@@ -10,6 +10,7 @@ import { mixedFormats } from "./mixed-formats.ts";
 
 const perSecond = 200;
 const largeValueBytes = 4_096;
+const comparisonSecondsMax = 90;
 const members = [1, 2, 3] as const;
 
 /** Puts of new keys and reads of earlier ones in turns, at a steady rate whatever the answers take. */
@@ -67,8 +68,12 @@ class SteadyLoad {
 export async function upgrade(checkout: string): Promise<number> {
   const earlier = join(checkout, "services/store/src/main.ts");
   if (!existsSync(earlier)) throw new Error(`${earlier} is not there: give the path of a checkout`);
-  const problems = await mixedFormats(earlier);
-  process.stdout.write(`mixed formats: ${problems.join("; ") || "all members agree"}\n`);
+  const problems: string[] = [];
+  for (const format of ["3", "4"] as const) {
+    const found = await mixedFormats(earlier, format);
+    process.stdout.write(`beside a member of format ${format}: ${found.join("; ") || "all members agree"}\n`);
+    problems.push(...found);
+  }
   const store = await StoreProcesses.start({ main: earlier });
   const client = connect({ endpoints: store.endpoints });
   try {
@@ -77,6 +82,7 @@ export async function upgrade(checkout: string): Promise<number> {
       ["to format 3", earlier, { "data-format": "3" }],
       ["upgrade", storeMain, {}],
       ["way back", earlier, {}],
+      ["upgrade again", storeMain, {}],
     ] as const) {
       for (const member of members) {
         await sleep(2_000);
@@ -86,7 +92,8 @@ export async function upgrade(checkout: string): Promise<number> {
         process.stdout.write(`${direction}: member ${member} ended with ${code} and is ready again\n`);
       }
     }
-    await sleep(2_000);
+    problems.push(...(await uncompared(store)));
+    for (const problem of problems) process.stdout.write(`${problem}\n`);
     const { answered, longestMs } = await load.stop();
     for (const failure of load.failures.slice(0, 20)) process.stdout.write(`${failure}\n`);
     process.stdout.write(
@@ -97,4 +104,17 @@ export async function upgrade(checkout: string): Promise<number> {
     client.close();
     await store.stop();
   }
+}
+
+/** Names the members that do not find a majority with their contents, after both releases have written to their files. */
+async function uncompared(store: StoreProcesses): Promise<string[]> {
+  const left = new Set<number>(members);
+  for (let second = 0; second < comparisonSecondsMax && left.size > 0; second++) {
+    await sleep(1_000);
+    for (const member of left) {
+      const metrics = await (await fetch(`http://${store.endpoint(member)}/metrics`)).text();
+      if (/corruption_checks_total\{of="contents",result="sound"\} [1-9]/.test(metrics)) left.delete(member);
+    }
+  }
+  return [...left].map((member) => `no majority has confirmed the contents of member ${member}`);
 }
