@@ -57,7 +57,7 @@ async function copyTree(source: StoredTree, copy: Tree, makeRoom: (rowBytes: num
 /** Replaces the files. An environment that is still open keeps the old ones until it is closed. */
 export function installCompactCopy(directory: string): void {
   // lmdb identifies an open environment by its lock file.
-  rmSync(join(directory, "lock.mdb"));
+  rmSync(join(directory, "lock.mdb"), { force: true });
   renameSync(join(copyDirectory(directory), "data.mdb"), join(directory, "data.mdb"));
   syncDirectorySync(directory);
 }

@@ -1,4 +1,6 @@
 // Opens an lmdb environment and its named trees, with binary keys and values. Rows are only written through them.
+import { rmSync } from "node:fs";
+import { join } from "node:path";
 import type { Database, open as openLmdb, RootDatabase } from "lmdb";
 import { messageOf } from "@keelson/base";
 import { requireAddon } from "../node/addons.ts";
@@ -15,7 +17,7 @@ const safeRestore: object = { safeRestore: true };
 
 export function openRoot(directory: string): Root {
   const { open } = requireAddon("lmdb") as { readonly open: typeof openLmdb };
-  return open<Uint8Array, Uint8Array>({
+  const root = open<Uint8Array, Uint8Array>({
     path: directory,
     maxDbs: tablesMax,
     mapSize: mapBytesInitial,
@@ -24,6 +26,10 @@ export function openRoot(directory: string): Root {
     cache: false,
     ...safeRestore,
   });
+  // lmdb keeps its mutexes in this file, which stays mapped. No other process shares them, and whatever changed them on the
+  // disk could make a commit wait for ever.
+  if (process.platform === "linux") rmSync(join(directory, "lock.mdb"), { force: true });
+  return root;
 }
 
 export function openTree(root: Root, name: string): Tree {

@@ -36,7 +36,7 @@ export function damagedDatabase(problem: string): DamageError {
 export class PageFile {
   readonly pageBytes: number;
   readonly #path: string;
-  readonly #descriptor: number;
+  #descriptor: number;
   readonly #onDamage: DamageListener;
   /** The cache: a ring of buffers, in which the oldest is used again. */
   readonly #slots: Slot[] = [];
@@ -116,6 +116,7 @@ export class PageFile {
 
   close(): void {
     closeSync(this.#descriptor);
+    this.#descriptor = -1; // a late read must fail, and not reach the next file with this number
   }
 
   #check({ number, place, checksum }: CheckedPage, bytes: Uint8Array): void {
