@@ -5,6 +5,7 @@ import { assert, emptyBytes, type LogIndex, type Revision, revision as toRevisio
 import type { MvccStore, RevisionLog, RevisionRecord, StepMeter, Steps, TxnOptions, WriteTxn } from "@keelson/mvcc";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { mayAdminister, mayAskAnything, mayDelete, mayPut, mayTransact, mayUseLease } from "./authorize.ts";
+import { ContentMark } from "./content-hash.ts";
 import type { Actor, ApplyResponse, ApplyResult, EtcdError, LeaseInfo, Outcome, StateEntry } from "./contract.ts";
 import { type Operation, ReadBudget, type ReadRoom } from "./deferred-reads.ts";
 import { writeDowngradeTarget } from "./downgrade-target.ts";
@@ -75,6 +76,7 @@ export function* applyEntry(
   const context = { state, term, cause, clusterTimeMs, isOwn: own !== false, meter: options.meter, room: options.room };
   const outcome =
     proposal === undefined ? refused(etcdErrors.malformedProposal) : yield* applyProposal(context, proposal);
+  if (proposal?.timeMark?.comparesContents === true) state.contentMark = new ContentMark(state, entry.index);
   // A lineage can move the revision, but makes none.
   const revisionBefore = proposal?.lineage === undefined ? before : store.revision;
   return { result: new Applied(entry.index, outcome, store, revisionBefore), clusterTimeMs };

@@ -15,6 +15,7 @@ import type {
   StoredRevision,
 } from "@keelson/mvcc";
 import type { authpb, etcdserverpb, storepb } from "@keelson/wire";
+import type { ContentMark } from "./content-hash.ts";
 import type { StateCopies } from "./copy/state-copies.ts";
 import type { DatabaseLoader } from "./database/database-loader.ts";
 import type { MissingReads } from "./deferred-reads.ts";
@@ -220,6 +221,8 @@ export interface StoreState {
   readonly clusterTimeMs: number;
   /** Rolling hash over everything applied; comparable between members at equal `revision` by `RevisionRecord.stateHash`. */
   readonly stateHash: number;
+  /** The contents at the last entry that asked for a comparison, since this state was opened or replaced. */
+  readonly contentMark: ContentMark | undefined;
   /** Last revision per resource; see `resourceOfKey`. */
   readonly heads: ReadonlyMap<string, number>;
   readonly leases: LeaseView;

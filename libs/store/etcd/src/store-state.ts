@@ -46,6 +46,7 @@ import type {
   StateLoader,
   StoreState,
 } from "./contract.ts";
+import type { ContentMark } from "./content-hash.ts";
 import { convertState } from "./conversion.ts";
 import { StateCopies } from "./copy/state-copies.ts";
 import { DatabaseLoader } from "./database/database-loader.ts";
@@ -166,6 +167,10 @@ class StateMachine implements StoreState, DeferredChanges {
 
   get stateHash(): number {
     return this.#state.store.stateHash;
+  }
+
+  get contentMark(): ContentMark | undefined {
+    return this.#state.contentMark;
   }
 
   get heads(): ReadonlyMap<string, number> {

@@ -5,7 +5,7 @@ import type { AppError, LogIndex, Term } from "@keelson/base";
 import type { Clock, Disk, Entropy, FlushTime, Scope, Telemetry } from "@keelson/ports";
 import type { Member, MemberChange, MemberId } from "./member.ts";
 import type { LoggedEntry } from "./mend-wal.ts";
-import type { PeerTransport } from "./peer-transport.ts";
+import type { HashPoint, PeerTransport } from "./peer-transport.ts";
 import type { WalDamage } from "./wal-scrub.ts";
 
 /** An entry that a quorum holds. `payload` is empty unless `kind` is `command`. */
@@ -151,8 +151,8 @@ export interface RaftGroupOptions {
   readonly proposalFilter?: (payload: Uint8Array, term: number, index: number) => Uint8Array;
   /** The disk failed, or the log is damaged: the process must exit, nothing may be retried. */
   readonly onFatal: (error: unknown) => void;
-  /** The hash of the state machine at a revision, for peers' corruption checks; undefined when unavailable. */
-  readonly stateHash?: (revision: number) => number | undefined;
+  /** A hash of the state machine, for peers' corruption checks; undefined when unavailable. */
+  readonly stateHash?: (point: HashPoint) => number | undefined;
   /** Whether clients wait for this member's next entries. If none does, a busy leader may batch them. Default: true. */
   readonly hasWatchers?: () => boolean;
   /** The cluster has removed this member. The process should exit, and its data can be deleted. */
@@ -192,8 +192,8 @@ export interface RaftGroup {
   entryAt(index: number): LoggedEntry | undefined;
   /** Sends a snapshot in the background to a member whose state is lost. This member need not lead. */
   sendSnapshot(to: MemberId): void;
-  /** The hash of a peer's state at a revision; undefined when the peer cannot compute it (yet). */
-  askStateHash(member: Member, revision: number): Promise<number | undefined>;
+  /** A hash of a peer's state; undefined when the peer cannot compute it (yet). */
+  askStateHash(member: Member, point: HashPoint): Promise<number | undefined>;
   /**
    * Removes the entries so far from this member's WAL files, once they are applied and no connected follower needs
    * them. Any other follower that lacks them gets a snapshot. Resolves with false if the member stops first.

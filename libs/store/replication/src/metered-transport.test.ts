@@ -63,7 +63,7 @@ test("heartbeats, failures and states", async () => {
   await expect(handler.onSnapshot(2n, header, chunks)).rejects.toThrow("disk");
   handler.onGone(2n);
   await transport.stop();
-  expect(await transport.stateHash({ id: 2n, urls: [] }, 1)).toBe(7);
+  expect(await transport.stateHash({ id: 2n, urls: [] }, { revision: 1 })).toBe(7);
   expect(passed).toEqual(["peers 0", "messages of 2", "messages of 2", "messages of 2", "gone 2", "stop"]);
   const text = metrics.expose();
   expect(text).toContain('etcd_network_peer_round_trip_time_seconds_count{To="2"} 2');

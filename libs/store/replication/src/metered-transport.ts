@@ -71,7 +71,7 @@ export function meterTransport(
     onConnected: (peer) => handler.onConnected(peer),
     onGone: (peer) => handler.onGone(peer),
     onDescribe: () => handler.onDescribe(),
-    onStateHash: (revision) => handler.onStateHash(revision),
+    onStateHash: (point) => handler.onStateHash(point),
     onMessages: (from, messages) => {
       noteReceived(from, messages);
       handler.onMessages(from, messages);
@@ -106,7 +106,7 @@ export function meterTransport(
     reaches: (peer) => inner.reaches?.(peer) ?? false,
     checkConnections: (timeoutMs) => inner.checkConnections?.(timeoutMs),
     describe: (peer) => inner.describe(peer),
-    stateHash: (peer, revision) => inner.stateHash(peer, revision),
+    stateHash: (peer, point) => inner.stateHash(peer, point),
     stop: () => inner.stop(),
   };
 }

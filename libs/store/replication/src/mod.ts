@@ -9,7 +9,7 @@ export type {
 } from "./contract.ts";
 export { hexId, type Member, type MemberChange, type MemberChangeRefusal } from "./member.ts";
 export { meterTransport } from "./metered-transport.ts";
-export type { PeerAddress, PeerTransport } from "./peer-transport.ts";
+export type { HashPoint, PeerAddress, PeerTransport } from "./peer-transport.ts";
 export type { ClusterDescription } from "./describe-cluster.ts";
 export { describeCluster } from "./describe-cluster.ts";
 export { isDiskFull, SpaceWaiter } from "./disk-space.ts";

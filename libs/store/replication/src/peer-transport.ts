@@ -82,6 +82,11 @@ export interface MetPeer {
 export type Rejection = "other-directory" | "older-copy";
 
 /** The transport's callbacks. None of them may throw. */
+/** Names a hash that members compare: that of the changes up to a revision, or that of the contents at an entry of the log. */
+export type HashPoint =
+  | { readonly revision: number; readonly index?: undefined }
+  | { readonly index: number; readonly revision?: undefined };
+
 export interface PeerHandler {
   /** A peer's handshake. Returns false when its incarnation is not the recorded one; the peer is then rejected. */
   onGreeting(from: MemberId, incarnation: bigint, traits: PeerTraits): Promise<boolean>;
@@ -102,8 +107,8 @@ export interface PeerHandler {
   onGone(peer: MemberId): void;
   /** The membership as of this member's applied index. */
   onDescribe(): PeerDescription;
-  /** The hash of the state at a revision; undefined when unavailable. */
-  onStateHash(revision: number): number | undefined;
+  /** A hash of the state; undefined when unavailable. */
+  onStateHash(point: HashPoint): number | undefined;
   /** A leader is about to take a snapshot for this member. Resolves with the state machine's `snapshotRequest`. */
   onPrepareSnapshot?(): Promise<Uint8Array> | undefined;
   /** A snapshot is being received. Resolves when it was installed or declined. */
@@ -129,7 +134,7 @@ export interface PeerTransport {
   sendSnapshot(to: MemberId, header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   /** Asks a peer for the membership, over a separate connection. */
   describe(peer: PeerAddress): Promise<PeerDescription>;
-  /** Asks a peer for the hash of its state at a revision. */
-  stateHash(peer: PeerAddress, revision: number): Promise<number | undefined>;
+  /** Asks a peer for a hash of its state. */
+  stateHash(peer: PeerAddress, point: HashPoint): Promise<number | undefined>;
   stop(): Promise<void>;
 }

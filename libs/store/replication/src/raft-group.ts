@@ -31,7 +31,7 @@ import { registerGroupMetrics } from "./group-metrics.ts";
 import { Handover } from "./handover.ts";
 import { openPeerRecords } from "./peer-records.ts";
 import { type ProposeRequest, ProposalTracker, stopped } from "./proposal-tracker.ts";
-import { peerAddress, type PeerHandler } from "./peer-transport.ts";
+import { type HashPoint, peerAddress, type PeerHandler } from "./peer-transport.ts";
 import { type MemberParts, RaftMember } from "./raft-member.ts";
 import { ReadTracker } from "./read-tracker.ts";
 import { requireStateMatchesLog, restoreMember } from "./restore.ts";
@@ -216,7 +216,7 @@ class Group implements RaftGroup {
           this.#member.wake();
         }),
       onDescribe: () => ({ mark: this.#member.describe(), met: peerRecords.met }),
-      onStateHash: (revision) => options.stateHash?.(revision),
+      onStateHash: (point) => options.stateHash?.(point),
       onPrepareSnapshot: () => options.stateMachine.snapshotRequest?.(),
       onSnapshot: (from, header, chunks) => (this.#lostState ?? this.#member).installSnapshot(from, header, chunks),
     };
@@ -275,8 +275,8 @@ class Group implements RaftGroup {
     this.#member.snapshots.start(to, { isRequested: true });
   }
 
-  askStateHash(member: Member, revision: number): Promise<number | undefined> {
-    return this.#parts.options.transport.stateHash(peerAddress(member), revision);
+  askStateHash(member: Member, point: HashPoint): Promise<number | undefined> {
+    return this.#parts.options.transport.stateHash(peerAddress(member), point);
   }
 
   purgeLog(): Promise<boolean> {

@@ -30,6 +30,7 @@ import { describeTimeoutMs, frameBytesMax } from "./limits.ts";
 import { GuestLinks, usableUrls } from "./guest-links.ts";
 import { PeerLink } from "./peer-link.ts";
 import type {
+  HashPoint,
   PeerAddress,
   PeerDescription,
   PeerHandler,
@@ -99,8 +100,9 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
         const { mark, met } = handler.onDescribe();
         return { clusterId: identity.clusterId, mark, met };
       }),
-      unary(raftpb.Transport.StateHash, async ({ clusterId, revision }) => {
-        const hash = clusterId === identity.clusterId ? handler.onStateHash(revision) : undefined;
+      unary(raftpb.Transport.StateHash, async ({ clusterId, revision, index }) => {
+        const point = index > 0 ? { index } : { revision };
+        const hash = clusterId === identity.clusterId ? handler.onStateHash(point) : undefined;
         return { known: hash !== undefined, hash: hash ?? 0 };
       }),
       ...(this.#options.registrations ?? []),
@@ -191,11 +193,11 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
     return theirs;
   }
 
-  async stateHash(peer: PeerAddress, revision: number): Promise<number | undefined> {
+  async stateHash(peer: PeerAddress, { revision = 0, index = 0 }: HashPoint): Promise<number | undefined> {
     const { clusterId } = this.#running().identity;
     const channel = this.#connectToMember(peer.id);
     const { known, hash } = await channel
-      .unary(raftpb.Transport.StateHash, { clusterId, revision }, { timeoutMs: describeTimeoutMs })
+      .unary(raftpb.Transport.StateHash, { clusterId, revision, index }, { timeoutMs: describeTimeoutMs })
       .finally(() => channel.close());
     return known ? hash : undefined;
   }

@@ -67,11 +67,11 @@ class Network implements MemoryPeerNetwork {
         if (target === undefined || this.#isCut(id, peer.id)) throw new AppError("raft.unreachable", "no connection");
         return target.handler.onDescribe();
       },
-      stateHash: async (peer, revision) => {
+      stateHash: async (peer, point) => {
         await Promise.resolve();
         const target = this.#ends.get(peer.id);
         if (target === undefined || this.#isCut(id, peer.id)) throw new AppError("raft.unreachable", "no connection");
-        return target.handler.onStateHash(revision);
+        return target.handler.onStateHash(point);
       },
       stop: () => {
         if (this.#ends.get(id) === end) this.#ends.delete(id);

@@ -17,8 +17,8 @@ import {
   corruptionCheckMs,
   corruptionSettleMs,
   disputedRoundsMax,
-  sweepPauseMs,
 } from "./limits.ts";
+import { readInBackground } from "./scrub-loop.ts";
 import type { StoreNode } from "./store-node.ts";
 
 const { CORRUPT } = etcdserverpb.AlarmType;
@@ -36,8 +36,13 @@ export function verdictOf(own: number, votes: readonly number[], voters: number)
 
 /** This member's hash; undefined if it does not have that one, or not yet. */
 export function hashAt(state: StoreState, { revision, index }: HashPoint): number | undefined {
-  if (revision !== undefined) return unlessUnreadable(() => state.openRevision(revision)?.stateHash);
-  return state.contentMark?.index === index ? state.contentMark.result : undefined;
+  if (revision === undefined) return state.contentMark?.index === index ? state.contentMark.result : undefined;
+  try {
+    return state.openRevision(revision)?.stateHash;
+  } catch (error) {
+    unlessUnreadable(error);
+    return undefined;
+  }
 }
 
 /** Runs until the member stops. */
@@ -67,8 +72,7 @@ async function compareContents(node: StoreNode, comparison: Comparison, scope: S
     if (mark === undefined || mark.index === agreed) continue;
     if (mark.index !== hashed) {
       hashed = mark.index;
-      const steps = mark.hash();
-      while (!scope.stopped && unlessUnreadable(() => steps.next().done) === false) await scope.sleep(sweepPauseMs);
+      await readInBackground(node, mark.hash()).catch(unlessUnreadable);
     }
     if (mark.result === undefined || (await comparison.judge({ index: mark.index }, mark.result)) !== "sound") continue;
     agreed = mark.index;
@@ -157,12 +161,7 @@ async function setOwnAlarm(node: StoreNode, action: typeof ACTIVATE | typeof DEA
   }
 }
 
-/** The state has reported any damage that `read` meets. */
-function unlessUnreadable<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof DamageError || (error instanceof AppError && error.retryable)) return undefined;
-    throw error;
-  }
+/** A hash that cannot be read is left out. The state has reported any damage. */
+function unlessUnreadable(error: unknown): void {
+  if (!(error instanceof DamageError || (error instanceof AppError && error.retryable))) throw error;
 }

@@ -130,6 +130,11 @@ export const passwordChecksWaitingMax = 64;
 /** The interval of corruption checks, and the time that followers get to apply the revision being compared. */
 export const corruptionCheckMs = 5_000;
 export const corruptionSettleMs = 500;
+/** A member raises CORRUPT after so many checks in a row in which hashes differ, and none has a majority. */
+export const disputedRoundsMax = 3;
+/** Comparing the contents reads every value. So they are compared after this time, and a second for each so many bytes. */
+export const comparisonIntervalMsMin = 60_000;
+export const comparisonBytesPerSecond = 1024 * 1024;
 
 /** A client that reads nothing for this long loses its pinned revision. */
 export const readerStallMs = 300_000;

@@ -2,20 +2,21 @@
 // Requests go first: it pauses after each step, and takes only a few steps in each round.
 import { AppError } from "@keelson/base";
 import type { Steps } from "@keelson/mvcc";
-import { DamageError, type Scope } from "@keelson/ports";
+import { DamageError } from "@keelson/ports";
 import { scrubRoundMs, scrubStepsPerRound, scrubSuspectsMs, sweepPauseMs } from "./limits.ts";
 import type { StoreNode } from "./store-node.ts";
 
 /** Runs until the member stops, or until it finds more damage than single values. */
-export function runScrubLoop({ state, options }: StoreNode): void {
+export function runScrubLoop(node: StoreNode): void {
+  const { state, options } = node;
   const { scrub } = state;
   const { metrics, logger } = options.telemetry;
   const passes = metrics.counter("keelson_store_scrubs_total", "Complete checks of the index, or of the value log.");
   const parts = (["index", "log"] as const).map((part) => ({ part, steps: scrub[part]() }));
-  const round = async (scope: Scope): Promise<void> => {
-    await advance(scope, scrub.presence());
+  const round = async (): Promise<void> => {
+    await readInBackground(node, scrub.presence());
     for (const pass of parts) {
-      if (!(await advance(scope, pass.steps, scrubStepsPerRound))) continue;
+      if (!(await readInBackground(node, pass.steps, scrubStepsPerRound))) continue;
       passes.add(1, { part: pass.part });
       pass.steps = scrub[pass.part]();
     }
@@ -23,8 +24,8 @@ export function runScrubLoop({ state, options }: StoreNode): void {
   options.scope.run("scrub", async (scope) => {
     for (let tick = 0; !scope.stopped && !state.isBroken; tick++) {
       try {
-        await advance(scope, scrub.suspects());
-        if (tick % (scrubRoundMs / scrubSuspectsMs) === 1) await round(scope);
+        await readInBackground(node, scrub.suspects());
+        if (tick % (scrubRoundMs / scrubSuspectsMs) === 1) await round();
       } catch (error) {
         if (error instanceof DamageError) return; // the state has reported it
         if (!(error instanceof AppError && error.retryable)) throw error;
@@ -35,10 +36,12 @@ export function runScrubLoop({ state, options }: StoreNode): void {
   });
 }
 
-/** Returns whether the last step was among those that it took. */
-async function advance(scope: Scope, steps: Steps, stepsMax = Number.POSITIVE_INFINITY): Promise<boolean> {
+/** Takes steps that only read, with a pause after each. Returns whether the last step was among them. */
+export async function readInBackground({ options }: StoreNode, steps: Steps, stepsMax = Infinity): Promise<boolean> {
+  const { scope, valueRepairs } = options;
+  const isLast = (): boolean => steps.next().done === true;
   for (let step = 0; step < stepsMax && !scope.stopped; step++) {
-    if (steps.next().done === true) return true;
+    if (valueRepairs?.tolerating(isLast) ?? isLast()) return true;
     await scope.sleep(sweepPauseMs);
   }
   return false;

@@ -26,7 +26,7 @@ import { AuthTokens, type AuthTokenKind } from "./auth-tokens.ts";
 import { runAutoCompaction, type AutoCompactionPolicy } from "./auto-compaction.ts";
 import { ClusterClock } from "./cluster-clock.ts";
 import { CopyExpiry } from "./copy-expiry.ts";
-import { runCorruptionCheck } from "./corruption-check.ts";
+import { hashAt, runCorruptionCheck } from "./corruption-check.ts";
 import { DiskAlarm, type DiskSpace } from "./disk-alarm.ts";
 import { createEventSource, type MemberEventSource } from "./event-source.ts";
 import { LeaderWatch } from "./leader-watch.ts";
@@ -210,7 +210,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     proposalStamp: (leaderTerm) => clusterTimeStamp(time.stamp(leaderTerm)),
     proposalFilter: (payload, leaderTerm, index) => duplicates.filter(payload, leaderTerm, index),
     hasWatchers: () => hub.hasStreams,
-    stateHash: (revision) => state.openRevision(revision)?.stateHash,
+    stateHash: (point) => hashAt(state, point),
   });
   const follow = (status: RaftStatus): void => {
     term = status.term;

@@ -7,6 +7,7 @@ import { ByteWriter } from "../byte-writer.ts";
 export type StateHashRequest = {
   readonly clusterId: bigint;
   readonly revision: number;
+  readonly index: number;
 };
 
 export const StateHashRequest = {
@@ -19,6 +20,10 @@ export const StateHashRequest = {
       w.uint32(16);
       w.int64(m.revision);
     }
+    if (m.index !== undefined && m.index !== 0) {
+      w.uint32(24);
+      w.int64(m.index);
+    }
   },
   encode(message: Init<StateHashRequest>): Uint8Array {
     const w = new ByteWriter();
@@ -28,6 +33,7 @@ export const StateHashRequest = {
   read(r: ByteReader): StateHashRequest {
     let clusterId: bigint = 0n;
     let revision: number = 0;
+    let index: number = 0;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -39,11 +45,15 @@ export const StateHashRequest = {
           revision = r.uint64();
           break;
         }
+        case 24: {
+          index = r.uint64();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { clusterId, revision };
+    return { clusterId, revision, index };
   },
   decode(bytes: Uint8Array): StateHashRequest {
     return StateHashRequest.read(new ByteReader(bytes));

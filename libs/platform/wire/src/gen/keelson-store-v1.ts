@@ -4625,12 +4625,15 @@ export const LeaseExpire = {
 
 
 export type TimeMark = {
-
+  readonly comparesContents: boolean;
 };
 
 export const TimeMark = {
-  write(_m: Init<TimeMark>, _w: ByteWriter): void {
-
+  write(m: Init<TimeMark>, w: ByteWriter): void {
+    if (m.comparesContents === true) {
+      w.uint32(8);
+      w.bool(m.comparesContents);
+    }
   },
   encode(message: Init<TimeMark>): Uint8Array {
     const w = new ByteWriter();
@@ -4638,16 +4641,19 @@ export const TimeMark = {
     return w.finish();
   },
   read(r: ByteReader): TimeMark {
-
+    let comparesContents: boolean = false;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
-
+        case 8: {
+          comparesContents = r.bool();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return {  };
+    return { comparesContents };
   },
   decode(bytes: Uint8Array): TimeMark {
     return TimeMark.read(new ByteReader(bytes));
