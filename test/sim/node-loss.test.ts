@@ -118,6 +118,17 @@ test.for(["answers at once", "only renews as usual"])(
   },
 );
 
+test("one renewal from a node that hears nothing is no answer", async () => {
+  const cluster = await startCluster(3);
+  cluster.cut("n2");
+  await cluster.run(1);
+  cluster.silent.clear();
+  await cluster.run(1);
+  cluster.silent.add("n2");
+  await cluster.run(4);
+  expect(await cluster.replaced()).toEqual(["n2"]);
+});
+
 test("a witness that is lost too does not stand in the way", async () => {
   const cluster = await startCluster(3);
   cluster.cut("n2", "n3");

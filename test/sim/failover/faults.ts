@@ -82,6 +82,16 @@ export class Faults {
     switch (kind) {
       case "partition":
         return this.#cut((from, to) => some.has(from) !== some.has(to), this.#lossMs());
+      case "creeping-partition": {
+        // The machine keeps its last link for a while, and can renew its lease through that API server.
+        const last = prng.pick(machines.filter((one) => isControlPlane(one.host))).host;
+        const lastMs = this.#world.context.scheduler.nowMs + prng.below(7_000);
+        const isKept = (other: Host): boolean => other === last && this.#world.context.scheduler.nowMs < lastMs;
+        return this.#cut(
+          (from, to) => (from === host && !isKept(to)) || (to === host && !isKept(from)),
+          7_000 + this.#lossMs(),
+        );
+      }
       case "one-way-cut": {
         const isOutbound = prng.chance(0.5);
         return this.#cut((from, to) => (isOutbound ? from : to) === host, this.#lossMs());

@@ -26,6 +26,7 @@ export class Network {
   readonly #context: FailoverContext;
   readonly #prng: Prng;
   readonly #controlPlanes: readonly Host[];
+  readonly #unacknowledged = new Set<Program>();
 
   constructor(context: FailoverContext, controlPlanes: readonly Host[], server: Program) {
     this.#context = context;
@@ -74,9 +75,10 @@ export class Network {
 
   #call<T>(
     host: Host,
-    { clock, process }: Program,
+    program: Program,
     call: { timeoutMs?: number | undefined; serve: () => Promise<T> },
   ): Promise<T> {
+    const { clock, process } = program;
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     let hasGivenUp = false;
     const timer = clock.after(call.timeoutMs ?? callTimeoutMs, () => {
@@ -96,7 +98,7 @@ export class Network {
       if (hasGivenUp) this.#context.count("requests served after their timeout");
       void call.serve().then(respond);
     };
-    const isOpen = (): boolean => host.isAwake && this.servers.some((server) => this.passes(host, server));
+    const isOpen = (): boolean => host.isAwake && this.#takesRequest(host, program);
     this.#whenOpen(isOpen, () =>
       this.storeDelayMs === 0 ? serve() : this.#after(this.#prng.float() * this.storeDelayMs, serve),
     );
@@ -122,6 +124,18 @@ export class Network {
       source.cancel();
     };
     return { events: events(), cancel };
+  }
+
+  /** A program that hears nothing gets one more request through, on the connection that it has. */
+  #takesRequest(host: Host, program: Program): boolean {
+    const reached = this.servers.filter((server) => this.passes(host, server));
+    if (reached.some((server) => this.passes(server, host))) {
+      this.#unacknowledged.delete(program);
+      return true;
+    }
+    if (reached.length === 0 || this.#unacknowledged.has(program)) return false;
+    this.#unacknowledged.add(program);
+    return true;
   }
 
   #hears(host: Host): boolean {

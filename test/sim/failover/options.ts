@@ -14,13 +14,13 @@ export const harmlessFaults = [
   "paused-control-planes",
 ] as const;
 
+/** These leave a machine running that the others may take for lost. */
+const cuts = ["partition", "creeping-partition", "one-way-cut", "link-cut", "flapping"] as const;
+
 export const faultKinds = [
   ...harmlessFaults,
+  ...cuts,
   "power-cut",
-  "partition",
-  "one-way-cut",
-  "link-cut",
-  "flapping",
   "frozen-kubelet",
   "frozen-witness",
   "paused-machine",
@@ -56,12 +56,20 @@ export function generateFailoverOptions(seed: number): FailoverOptions {
   const controlPlanes = plot === "mixed" && prng.chance(0.2) ? 1 : 3;
   const workers = controlPlanes === 1 ? 1 + prng.below(3) : prng.pick([0, 0, 1, 2, 3]);
   const kinds: readonly FaultKind[] = plot === "harmless" ? harmlessFaults : faultKinds;
+  // With many kinds of faults at once, the store rarely has the quorum for a fence.
+  const share = prng.pick([0, 0.1, 0.3]);
   return {
     plot,
     controlPlanes,
     workers,
     oldWorkers: plot === "mixed" && workers > 0 && prng.chance(0.2) ? 1 : 0,
-    faults: [...new Set([prng.pick(kinds), prng.pick(kinds), ...kinds.filter(() => prng.chance(0.25))])],
+    faults: [
+      ...new Set([
+        prng.pick(plot === "harmless" ? kinds : cuts),
+        prng.pick(kinds),
+        ...kinds.filter(() => prng.chance(share)),
+      ]),
+    ],
     faultEveryMs: prng.pick([2_000, 4_000, 8_000]),
     safetyMs: 45_000,
     latencyMs: plot === "mixed" ? prng.pick([2, 20, 150]) : 20,

@@ -10,8 +10,9 @@ test.for(Array.from({ length: 24 }, (_, i) => i + 1))("seed %i", { timeout }, as
 });
 
 test("without the fence, two holders interleave", { timeout }, async () => {
-  const narrowed = { plot: "mixed", faults: ["partition"], withoutFence: true };
-  const { violations } = await runFailoverSeed(1, { narrowed });
+  const narrowed = { plot: "mixed", faults: ["partition"], faultEveryMs: 8_000, withoutFence: true };
+  const violations: string[] = [];
+  for (let seed = 1; seed <= 8; seed++) violations.push(...(await runFailoverSeed(seed, { narrowed })).violations);
   expect(violations.join()).toContain("two holders interleave");
 });
 

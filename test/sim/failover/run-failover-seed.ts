@@ -58,7 +58,7 @@ async function live(context: FailoverContext): Promise<void> {
 
   if (options.plot === "single") {
     const victim = prng.pick(machines.filter(({ host }) => fenceLeaseOf(truth.get(resources.nodes, host.name))));
-    faults.strike(prng.pick(["power-cut", "one-way-cut"] as const), victim, livenessMs);
+    faults.strike(prng.pick(["power-cut", "one-way-cut", "paused-machine"] as const), victim, livenessMs);
     await until(`the workloads are whole without ${victim.host.name}`, failoverMs, () => judge.isWhole(victim.host));
   } else {
     faults.start();

@@ -2,8 +2,8 @@
 //
 //   from             to               when
 //   none             NodeSuspected    most of its witnesses cannot reach it. Its kubelet now renews its Lease every second
-//   NodeSuspected    KubeletAnswers   a renewal arrives
-//   NodeSuspected    NodeLost         none arrives in time. The same write makes Ready Unknown
+//   NodeSuspected    KubeletAnswers   renewals arrive in two periods of `suspectAnswerMs`
+//   NodeSuspected    NodeLost         none arrives in one. The same write makes Ready Unknown
 //   KubeletAnswers   NodeSuspected    a regular renewal is overdue
 //   NodeLost         NodeSuspected    its kubelet has posted a status, and the witnesses still cannot reach it
 //   any              none             the witnesses reach it again
@@ -34,8 +34,14 @@ import { eventAbout } from "../shared/events.ts";
 import { updateOf } from "../shared/update.ts";
 import { isOverdue, isReported, nodeLeaseKey, nodeLeasePath, reportedBy, testimonyAbout } from "./testimony.ts";
 
-/** When this leader first saw the suspicion, on its monotonic clock, and the version that the node's Lease had then. */
-type Suspicion = { readonly sinceMs: number; readonly leaseVersion: string | undefined };
+/** The period in which this leader waits for a renewal. */
+type Suspicion = {
+  /** On its monotonic clock. */
+  readonly sinceMs: number;
+  /** The version that the node's Lease had then. */
+  readonly leaseVersion: string | undefined;
+  readonly isSecondPeriod: boolean;
+};
 
 /** A node that most of its witnesses cannot reach. */
 type Suspect = { readonly node: Node; readonly lease: Lease | undefined; readonly missing: readonly string[] };
@@ -63,9 +69,15 @@ function awaitAnswer(view: ObjectView, suspect: Suspect, context: PlanContext): 
   const { answers, monoMs, nowMs } = context;
   const name = keyOf(suspect.node);
   const leaseVersion = suspect.lease?.metadata.resourceVersion;
-  const memory = (context.memory as Suspicion | undefined) ?? { sinceMs: monoMs, leaseVersion };
+  const memory = (context.memory as Suspicion | undefined) ?? { sinceMs: monoMs, leaseVersion, isSecondPeriod: false };
   const wait = (ms: number): Plan => ({ ...idlePlan(), memory, wakeAtMs: nowMs + ms });
-  if (leaseVersion !== memory.leaseVersion) return record(suspect, "answering", context);
+  // One renewal may be a regular one, from a node that can still send on an open connection but hears nothing.
+  const renewed = (version: string | undefined): Plan =>
+    memory.isSecondPeriod
+      ? record(suspect, "answering", context)
+      : { ...wait(suspectAnswerMs), memory: { sinceMs: monoMs, leaseVersion: version, isSecondPeriod: true } };
+  // After a read, the view may be behind the version that is known.
+  if (Number(leaseVersion) > Number(memory.leaseVersion ?? 0)) return renewed(leaseVersion);
   if (monoMs - memory.sinceMs < suspectAnswerMs) return wait(memory.sinceMs + suspectAnswerMs - monoMs);
   // A kubelet that does not watch for the suspicion answers only with its next regular renewal.
   if (unreachableNodesIn(suspect.lease) === undefined && !isOverdue(view, suspect.lease, monoMs))
@@ -79,7 +91,7 @@ function awaitAnswer(view: ObjectView, suspect: Suspect, context: PlanContext): 
     return { ...idlePlan("cannot read the Leases"), wakeAtMs: nowMs + recheckMs };
   const [own, ...witnesses] = read.map((answer) => (answer?.ok === true ? (answer.object as Lease) : undefined));
   if (own !== undefined && own.metadata.resourceVersion !== memory.leaseVersion)
-    return record(suspect, "answering", context);
+    return renewed(own.metadata.resourceVersion);
   if (!witnesses.every((lease) => reportedBy(lease).includes(name))) return wait(recheckMs);
   return record(suspect, "lost", context);
 }
