@@ -43,7 +43,7 @@ describe.skipIf(obstacle(["nft"]) !== undefined)("the kernel's fence", { timeout
       nodeName: "node",
     });
     stamping = nftWitness(witness.programs);
-    await vi.waitFor(async () => expect(await ways()).toEqual(open), { timeout: 30_000 });
+    await vi.waitUntil(async () => (await ways()).every(Boolean), { timeout: 30_000 });
   }, 60_000);
 
   afterAll(async () => {

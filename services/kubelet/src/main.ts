@@ -24,7 +24,8 @@ import { isUserNamespace } from "./host/host-facts.ts";
 import { prepareHost } from "./host/prepare-host.ts";
 import { kubeletHelp, parseKubeletConfig } from "./config.ts";
 import type { Machine } from "@keelson/pods";
-import { createKubeletService, nodeNameOf } from "./service.ts";
+import { nodeNameOf } from "./node/describe-node.ts";
+import { createKubeletService } from "./service.ts";
 
 await runMain({
   name: "keelson-kubelet",

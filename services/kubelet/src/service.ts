@@ -9,12 +9,11 @@ import {
   createInformers,
   meterHttpClient,
   type ApiClient,
-  type EventRecorder,
   type Informer,
   type Informers,
 } from "@keelson/control";
 import type { Service } from "@keelson/process";
-import type { Allocatable, Machine, NodeDescription, RuntimeHealth } from "@keelson/pods";
+import type { Allocatable, NodeDescription, RuntimeHealth } from "@keelson/pods";
 import { KubeletAccess } from "./api/access.ts";
 import { requireFreePort } from "./api/free-port.ts";
 import { openPorts } from "./api/kubelet-ports.ts";
@@ -22,22 +21,22 @@ import { ComponentPods } from "./components/component-pods.ts";
 import type { KubeletConfig } from "./config.ts";
 import { CredentialProviders } from "./credential-providers/credential-providers.ts";
 import { type ProviderConfig, readProviders } from "./credential-providers/provider-config.ts";
-import { describeFailure } from "./cri/rpc-errors.ts";
 import { RuntimeCache } from "./cri/runtime-cache.ts";
 import { RuntimeClient } from "./cri/runtime-client.ts";
 import { checkRuntime, retryUntilDone, waitForRuntime } from "./cri/runtime-health.ts";
-import { NftKernel } from "./fence/nft-kernel.ts";
-import { NodeFence } from "./fence/node-fence.ts";
+import { createFence } from "./fence/create-fence.ts";
+import type { NodeFence } from "./fence/node-fence.ts";
 import { podsAtWorkMax, parallelPullsMax } from "./limits.ts";
 import type { LogShipper } from "./logs/log-shipper.ts";
 import { shipLogs } from "./logs/ship-logs.ts";
 import { KubeletMetrics } from "./metrics/kubelet-metrics.ts";
 import { NodeMetrics } from "./metrics/node-metrics.ts";
-import { describeNode } from "./node/describe-node.ts";
+import { describeNode, nodeNameOf } from "./node/describe-node.ts";
 import { realNode, simulatedNode, type NodeParts, type RealNodeWorld } from "./node/node-parts.ts";
 import { followLossReports } from "./node/loss-reports.ts";
 import { keepNodeLease } from "./node/node-lease.ts";
 import { NodeReporter } from "./node/node-reporter.ts";
+import { podCidrSetter } from "./node/runtime-pod-cidr.ts";
 import { Semaphore } from "./pods/semaphore.ts";
 import { PodManager } from "./pods/pod-manager.ts";
 import { otherAddressesOf } from "./node/other-addresses.ts";
@@ -51,10 +50,6 @@ export type { KubeletWorld };
 
 /** Exposes the informers for inspection from outside. */
 export type KubeletService = Service & { readonly informers: Informers };
-
-export function nodeNameOf({ nodeName }: KubeletConfig, { hostname }: Machine): string {
-  return nodeName ?? hostname.toLowerCase();
-}
 
 /** A kubelet; its containers go on running when it stops, unless the host is shutting down. */
 export function createKubeletService(world: KubeletWorld, config: KubeletConfig): KubeletService {
@@ -84,7 +79,6 @@ class Kubelet implements KubeletService {
   #api: HttpListener | undefined;
   #node: Node | undefined;
   #health: RuntimeHealth = { name: "unknown", version: "", problem: "container runtime is down" };
-  #podCidr = "";
   #isShuttingDown = false;
 
   constructor(world: KubeletWorld, config: KubeletConfig) {
@@ -128,6 +122,7 @@ class Kubelet implements KubeletService {
       config,
       makePodDirectory: async (uid) => await this.#parts?.volumes.makePodDirectory(uid),
     });
+    const setPodCidr = podCidrSetter({ ...world, runtime: this.#runtime }, config.podCidr);
     this.#reporter = new NodeReporter({
       client: this.#client,
       clock,
@@ -135,7 +130,10 @@ class Kubelet implements KubeletService {
       prng: this.#jitter,
       frequencyMs: config.statusFrequencyMs,
       describe: () => this.#describe(),
-      onNode: (node) => this.#onNode(node),
+      onNode: (node) => {
+        this.#node = node;
+        setPodCidr(node);
+      },
     });
     const running = telemetry.metrics.gauge("kubelet_running_pods", "Number of pod workers on this node.");
     telemetry.metrics.onCollect(() => running.set(this.#manager?.size ?? 0));
@@ -293,7 +291,18 @@ class Kubelet implements KubeletService {
       runtimeName === "hollow"
         ? simulatedNode({ ...own, clock, cache: this.#cache, nodeName: this.#nodeName, runtime: this.#runtime })
         : this.#realNode({ ...own, cgroupDriver, randomness, events });
-    this.#fence = this.#createFence(this.#parts, events);
+    this.#fence = createFence(this.#world, {
+      client,
+      events,
+      informers: this.informers,
+      isSimulated: this.#parts.sharesMachine,
+      nodeName: this.#nodeName,
+      rootDir: this.#config.rootDir,
+      pods: this.#pods,
+      runtime: this.#runtime,
+      cache: this.#cache,
+      evict: (uid, verdict) => this.#manager?.evict(uid, verdict),
+    });
     const executor = {
       ...this.#parts,
       fence: this.#fence,
@@ -326,26 +335,6 @@ class Kubelet implements KubeletService {
     };
     const pods = { executor, cache: this.#cache, runtimeName, hostIps: this.#hostIps, node: () => this.#node };
     return new PodManager(pods, this.#pods);
-  }
-
-  #createFence({ sharesMachine }: NodeParts, events: EventRecorder): NodeFence | undefined {
-    const world = { ...this.#world, logger: this.#world.telemetry.logger, nodeName: this.#nodeName };
-    const kernel = world.fenceKernel ?? (sharesMachine ? undefined : new NftKernel(world));
-    if (kernel === undefined) return undefined;
-    return new NodeFence({
-      ...world,
-      kernel,
-      events,
-      client: this.#client,
-      prng: createPrng(toHex(world.entropy.bytes(8))),
-      rootDir: this.#config.rootDir,
-      bootId: world.machine.bootId,
-      nodes: this.informers.of<Node>(resources.nodes, { fieldSelector: `metadata.name=${this.#nodeName}` }),
-      pods: this.#pods,
-      runtime: this.#runtime,
-      cache: this.#cache,
-      evict: (uid, verdict) => this.#manager?.evict(uid, verdict),
-    });
   }
 
   #credentialProviders(prng: Prng): CredentialProviders | undefined {
@@ -455,23 +444,6 @@ class Kubelet implements KubeletService {
       parts: this.#parts,
       apiAddress: this.#api?.address,
       images: this.#health.problem === undefined ? await this.#runtime.images().catch(() => []) : [],
-    });
-  }
-
-  #onNode(node: Node): void {
-    this.#node = node;
-    const podCidr = node.spec?.podCIDRs?.join(",") ?? node.spec?.podCIDR ?? this.#config.podCidr ?? "";
-    if (podCidr === "" || podCidr === this.#podCidr) return;
-    this.#podCidr = podCidr;
-    this.#world.scope.run("pod cidr", async () => {
-      try {
-        await this.#runtime.setPodCidr(podCidr);
-      } catch (error) {
-        this.#podCidr = ""; // retried at the next node status update
-        this.#world.telemetry.logger.log("warn", "failed to set the runtime's pod CIDR", {
-          reason: describeFailure(error),
-        });
-      }
     });
   }
 }

@@ -147,7 +147,7 @@ export class NodeFence implements PodFence {
     return this.#reconciling.withPermit(async () => {
       const node = this.#newestNode();
       if (node === undefined) return;
-      // A fence is deleted with its Node, and this one may have been registered anew since.
+      // A fence is deleted with its Node, and this one may have been registered again since.
       if (node.metadata.uid !== this.#record.state.nodeUid) await this.#killReplacedPods();
       await this.#record.settle(node);
       const phase = fenceOf(node)?.phase;

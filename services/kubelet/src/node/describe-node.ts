@@ -1,5 +1,5 @@
 // Gathers what the kubelet reports in its Node.
-import type { NodeDescription } from "@keelson/pods";
+import type { Machine, NodeDescription } from "@keelson/pods";
 import type { criv1 } from "@keelson/wire/external";
 import type { KubeletConfig } from "../config.ts";
 import { nodeImagesMax } from "../limits.ts";
@@ -37,4 +37,8 @@ export async function describeNode(
       .slice(0, nodeImagesMax)
       .map(({ repoTags, repoDigests, size }) => ({ names: [...repoDigests, ...repoTags], sizeBytes: size })),
   };
+}
+
+export function nodeNameOf({ nodeName }: KubeletConfig, { hostname }: Machine): string {
+  return nodeName ?? hostname.toLowerCase();
 }

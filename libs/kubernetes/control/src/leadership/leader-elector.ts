@@ -12,7 +12,6 @@ import { formatApiVersion, formatMicroTime, objectKey } from "@keelson/api";
 import { AppError, type Prng } from "@keelson/base";
 import type { Clock, Lifelines, Logger, Scope } from "@keelson/ports";
 import type { ApiClient, ApiOutcome, Authority } from "../client/contract.ts";
-import { followWatch } from "../informer/watch-stream.ts";
 import { lifelineAnnotation, type Lead, type Leadership, type LeadershipOptions } from "./contract.ts";
 import { HolderMonitor } from "./holder-monitor.ts";
 import { type Lease, leases, type LeaseSpec } from "./lease.ts";
@@ -25,6 +24,7 @@ import {
   requestTimeoutMs,
   wholeSeconds,
 } from "./lease-duration.ts";
+import { watchLease } from "./lease-watch.ts";
 import { withLifeline } from "./lifeline-annotation.ts";
 import { type Renewal, SentRenewals } from "./sent-renewals.ts";
 
@@ -386,50 +386,16 @@ class LeaderElector implements Leadership {
     if (renewal !== undefined) this.#renewed(renewal);
   }
 
-  /** Follows the Lease, so that a standby learns of a release at once. */
-  async #watch(scope: Scope): Promise<void> {
-    const { namespace, name } = this.#options;
-    while (!scope.stopped) {
-      const list = await this.#currentRevision();
-      if (list === undefined) {
-        await scope.sleep(this.#attemptPauseMs);
-        continue;
-      }
-      const selection = { namespace, fieldSelector: `metadata.name=${name}` };
-      const stream = followWatch(
-        this.#world,
-        { type: leases, after: list, selection },
-        {
-          put: (_key, lease) => this.#noticed(() => this.#observe(lease)),
-          delete: () => this.#noticed(() => (this.#seen = undefined)),
-          progress: () => undefined,
-          expired: () => undefined,
-        },
-      );
-      const forget = scope.onStop(() => stream.close());
-      await stream.ended;
-      forget();
-      await scope.sleep(this.#attemptPauseMs);
-    }
+  #watch(scope: Scope): Promise<void> {
+    const onListed = (lease: Lease): void => this.#observe(lease);
+    const onChanged = (lease: Lease | undefined): void => this.#noticed(lease);
+    return watchLease(this.#world, { ...this.#options, retryMs: this.#attemptPauseMs, onListed, onChanged }, scope);
   }
 
-  async #currentRevision(): Promise<number | undefined> {
-    const { namespace, name } = this.#options;
-    try {
-      const outcome = await this.#world.client.list(leases, { namespace, fieldSelector: `metadata.name=${name}` });
-      if (!outcome.ok) return undefined;
-      const lease = outcome.object.items[0];
-      if (lease !== undefined) this.#observe(lease);
-      return outcome.object.revision;
-    } catch (error) {
-      if (!(error instanceof AppError)) throw error;
-      return undefined;
-    }
-  }
-
-  #noticed(change: () => void): void {
+  #noticed(lease: Lease | undefined): void {
     const before = this.holder;
-    change();
+    if (lease === undefined) this.#seen = undefined;
+    else this.#observe(lease);
     if (this.#inTerm && this.#isDeposed()) this.#onDeposed?.();
     if (before !== this.holder || (this.holder ?? "") === "") this.#wakeUp?.();
   }
