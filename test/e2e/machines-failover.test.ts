@@ -4,9 +4,10 @@
 // KEELSON_FAULTS and KEELSON_TIMED_FAULTS set the numbers of faults, KEELSON_FAULT_KINDS (with commas) their kinds, and
 // KEELSON_SEED their moments. No fault begins after KEELSON_FAULT_MINUTES. The times of each fault that passes are printed,
 // and appended as JSON to the file KEELSON_FAULT_LOG, so that a long series can run in pieces.
-import { appendFileSync } from "node:fs";
+import { appendFileSync, existsSync } from "node:fs";
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
+import { fenceLeaseMs } from "@keelson/api";
 import { createPrng, must } from "@keelson/base";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { whyNoNetworkDisks } from "../fixtures/machines/network-disk.ts";
@@ -72,6 +73,33 @@ describe.skipIf(reason !== undefined)("fenced failover", { timeout: 300_000 }, (
     report({ kind, isTimed: false, ...successionsSince(startedMs) });
   });
 
+  test("fenced pods run on while every store and API server is frozen", async () => {
+    const { lab } = await prepare();
+    const processes = await Promise.all(machines.map(async (name) => (await lab.processes(name)).processes));
+    const frozen = processes.flat().filter(({ name }) => name === "store" || name === "apiserver");
+    expect(frozen).toHaveLength(2 * machines.length);
+    await expectUndisturbed(() => {
+      for (const { pid } of frozen) process.kill(pid, "SIGSTOP");
+      return () => {
+        for (const { pid } of frozen) process.kill(pid, "SIGCONT");
+        return Promise.resolve();
+      };
+    });
+  });
+
+  test("and while Keelson is stopped on their machine", async () => {
+    const { lab, machine } = await prepare();
+    const { supervisor } = await lab.processes(machine);
+    await expectUndisturbed(() => {
+      process.kill(supervisor, "SIGTERM");
+      return async () => {
+        await eventually("the agent's end", () => Promise.resolve(!existsSync(`/proc/${supervisor}/fd/0`)));
+        await lab.act("start", machine);
+        await lab.awaitProcesses(machine);
+      };
+    });
+  });
+
   test("without the kernel's rules, the same check fails", async () => {
     const site = await prepare();
     const startedMs = Date.now();
@@ -105,6 +133,18 @@ describe.skipIf(reason !== undefined)("fenced failover", { timeout: 300_000 }, (
       by,
     );
     await cluster.settle(by);
+  }
+
+  /** The StatefulSet's pod must write after its lease would have run out, and must not be replaced. */
+  async function expectUndisturbed(disturb: () => () => Promise<void>): Promise<void> {
+    const holder = cluster.witness.current("memory");
+    const end = disturb();
+    await sleep(2 * fenceLeaseMs);
+    const lateMs = Date.now();
+    await expect.poll(() => holder?.lastMs, { timeout: 10_000 }).toBeGreaterThan(lateMs);
+    await end();
+    await cluster.settle(by);
+    expect(cluster.witness.current("memory")).toBe(holder);
   }
 
   async function expectNoInterleaving(): Promise<void> {
