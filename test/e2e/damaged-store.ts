@@ -1,9 +1,9 @@
 // Three real members with known contents, and the ways to damage their files.
+import { deepStrictEqual } from "node:assert";
 import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must, text, utf8 } from "@keelson/base";
 import { etcdserverpb, storepb } from "@keelson/wire";
-import { expect } from "vitest";
 import { retried, sleep, type SpawnOptions, type StoreOptions, StoreProcesses } from "./store-processes.ts";
 
 const { Cluster, KV } = etcdserverpb;
@@ -88,13 +88,14 @@ export class DamagedStore {
   /** Waits for three voters that have every write. Resolves with the repairs of each since the last call. */
   async repaired(): Promise<string[][]> {
     const kinds: string[][] = [];
-    for (const member of [1, 2, 3]) expect(await retried(() => this.read(member))).toEqual(this.#written);
+    for (const member of [1, 2, 3]) deepStrictEqual(await retried(() => this.read(member)), this.#written);
     await this.write(1);
     const voters = async (): Promise<string[]> => {
       const { members } = await this.store.channel(1).unary(Cluster.MemberList, { linearizable: true });
       return members.flatMap(({ name, isLearner }) => (isLearner ? [] : name)).sort();
     };
-    await expect.poll(voters, patiently).toEqual(["m1", "m2", "m3"]);
+    // A member serves only once the membership has its name.
+    deepStrictEqual(await retried(voters), ["m1", "m2", "m3"]);
     await sleep(100); // a value is served a moment before its repair is recorded
     for (const member of [1, 2, 3]) kinds.push(this.takeRepairs(member));
     return kinds;

@@ -87,12 +87,12 @@ describe("a data directory", () => {
   });
 
   test("that was restored or copied in part is named", () => {
+    rmSync(join(directory, "wal"), { recursive: true });
     const tables = join(directory, "data/data.mdb");
     truncateSync(tables, 60_000);
-    expect(refusal()).toMatch(/^DIR\/data\/data\.mdb is damaged, or only a part of it was copied/);
-    cpSync(join(kept, "m1/data/data.mdb"), tables);
+    expect(refusal()).toMatch(/^the database is damaged, and DIR\/wal has no log/);
 
-    rmSync(join(directory, "wal"), { recursive: true });
+    cpSync(join(kept, "m1/data/data.mdb"), tables);
     expect(refusal()).toMatch(/^the state does not belong to this log: its applied index is \d+, but there is no log/);
 
     rmSync(join(directory, "identity.json"));

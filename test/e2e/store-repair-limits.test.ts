@@ -1,7 +1,7 @@
 // Proves that repair does no harm: it displaces no live member, takes no missing disk or foreign directory for damage, guesses
 // nothing, and gives up on a failing disk. It also works for replicas, and beside members of release 0.8.0.
 import { execFileSync } from "node:child_process";
-import { cpSync, existsSync, globSync, mkdirSync, renameSync, rmSync } from "node:fs";
+import { cpSync, existsSync, globSync, mkdirSync, renameSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { utf8 } from "@keelson/base";
 import { etcdserverpb, storepb } from "@keelson/wire";
@@ -149,6 +149,20 @@ test("a member that is damaged again and again stops, until a person says otherw
   expect(cluster.takeRepairs(3)).toHaveLength(5);
   store.spawn(3);
   expect(await cluster.repaired()).toEqual([[], [], ["log"]]);
+});
+
+test("the only member rebuilds its database from a WAL that has every entry", async () => {
+  const store = await StoreProcesses.start({ members: [1] });
+  onTestFinished(() => store.stop());
+  store.expectRepairs();
+  const key = utf8("key");
+  await retried(() => store.channel(1).unary(KV.Put, { key, value: utf8("kept") }));
+  await store.kill(1, "SIGTERM");
+  truncateSync(join(store.directory, "m1/data/data.mdb"), 5_000);
+  store.spawn(1);
+  await store.ready();
+  expect((await retried(() => store.channel(1).unary(KV.Range, { key }))).count).toBe(1);
+  expect((await store.channel(1).unary(storepb.Repairs.List, {})).repairs).toMatchObject([{ kind: "database" }]);
 });
 
 test("a replica returns as a replica, and the first member of a grown store founds no second one", async () => {

@@ -9,10 +9,10 @@ import type { Disk } from "@keelson/ports";
  */
 export async function writeAtomically(
   disk: Disk,
-  { path, text, sync = true }: { readonly path: string; readonly text: string; readonly sync?: boolean },
+  { path, text, sync = true }: { readonly path: string; readonly text: string | Uint8Array; readonly sync?: boolean },
 ): Promise<void> {
   const draft = `${path}.new`;
-  const bytes = utf8(text);
+  const bytes = typeof text === "string" ? utf8(text) : text;
   const file = await disk.open(draft, { create: true });
   try {
     // An earlier attempt may have left a longer draft.

@@ -10,7 +10,6 @@ import {
   quorumActive,
   type RaftTiming,
   resetElectionTimer,
-  type Role,
   send,
   stepDown,
   termAtStart,
@@ -39,6 +38,7 @@ import {
   sendTimeoutNowWhenCaughtUp,
 } from "./replication.ts";
 import { committedAfter, takeEffects } from "./take-effects.ts";
+import type { RaftView } from "./view.ts";
 
 export interface RaftOptions {
   readonly id: MemberId;
@@ -63,21 +63,6 @@ export type ProposeResult =
   /** A temporary rejection: a change is in progress, or the leader has not committed in its term yet. */
   | { readonly kind: "busy"; readonly why: string }
   | { readonly kind: "refused"; readonly why: string };
-
-export interface RaftView {
-  readonly id: MemberId;
-  readonly role: Role;
-  readonly leader: MemberId | undefined;
-  readonly term: number;
-  readonly vote: MemberId | undefined;
-  readonly committed: number;
-  readonly applied: number;
-  readonly firstIndex: number;
-  readonly lastIndex: number;
-  readonly logBytes: number;
-  readonly conf: ConfState;
-  readonly isLearner: boolean;
-}
 
 export class Raft {
   readonly #core: Core;

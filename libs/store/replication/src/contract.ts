@@ -4,7 +4,7 @@
 import type { AppError, LogIndex, Term } from "@keelson/base";
 import type { Clock, Disk, Entropy, FlushTime, Scope, Telemetry } from "@keelson/ports";
 import type { Member, MemberChange, MemberId } from "./member.ts";
-import type { LoggedEntry } from "./mend-wal.ts";
+import type { LoggedEntry } from "./entry-kinds.ts";
 import type { HashPoint, PeerTransport } from "./peer-transport.ts";
 import type { WalDamage } from "./wal-scrub.ts";
 

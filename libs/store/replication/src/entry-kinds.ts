@@ -12,6 +12,13 @@ export const entryKinds = {
   membership: EntryKind.MEMBERSHIP,
 } as const;
 
+/** An entry as the WAL has it. */
+export type LoggedEntry = { readonly term: number; readonly entryKind: number; readonly data: Uint8Array };
+
+export function loggedEntryOf(entry: Entry | undefined): LoggedEntry | undefined {
+  return entry && { term: entry.term, entryKind: entryKinds[entry.kind], data: entry.data };
+}
+
 /** Builds an entry from its wire or WAL fields. Throws AppError `raft.malformed`. */
 export function decodeEntry(kind: number, position: { index: number; term: number }, data: Uint8Array): Entry {
   const { index, term } = position;

@@ -1,5 +1,7 @@
-// The gauges of a running member, read when the metrics are collected.
+// The gauges of a running member, read when the metrics are collected, and the log line of its status.
+import type { Logger } from "@keelson/ports";
 import type { AdaptiveTimeout } from "./adaptive-timeout.ts";
+import type { RaftStatus } from "./contract.ts";
 import type { MemberParts } from "./raft-member.ts";
 
 export function registerGroupMetrics({ options, raft, wal, electionMs }: MemberParts, timeout: AdaptiveTimeout): void {
@@ -15,7 +17,7 @@ export function registerGroupMetrics({ options, raft, wal, electionMs }: MemberP
     "keelson_raft_election_timeout_seconds",
     "The election timeout, as extended for measured latency.",
   );
-  metrics.onCollect(() => {
+  const forget = metrics.onCollect(() => {
     const view = raft.view();
     term.set(view.term);
     lag.set(view.committed - view.applied);
@@ -23,4 +25,9 @@ export function registerGroupMetrics({ options, raft, wal, electionMs }: MemberP
     stalled.set(wal.stalledMs / 1000);
     election.set((electionMs * timeout.factor) / 1000);
   });
+  options.scope.onStop(forget);
+}
+
+export function logStatus(logger: Logger, { role, leader, term, members }: RaftStatus): void {
+  logger.log("info", "raft status", { role, leader: leader?.toString(16) ?? "none", term, members: members.length });
 }

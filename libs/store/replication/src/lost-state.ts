@@ -4,11 +4,17 @@
 // It campaigns only when nobody else wins, which happens if it alone has the last entries. As leader it takes no
 // proposals: it replicates its log and hands over. It never compacts, because another member may need those entries.
 import { AppError, logIndex, term as toTerm } from "@keelson/base";
+import type { RaftGroupConfig } from "./contract.ts";
 import { logBytesHeldMax, lostStateLeadMs, lostStatePatience, lostStatePollMs, lostStatePollsMax } from "./limits.ts";
 import type { MemberId } from "./member.ts";
 import type { PeerMessage } from "./peer-transport.ts";
 import type { RaftMember } from "./raft-member.ts";
 import { type SnapshotHeader, withStallTimeout } from "./snapshot-header.ts";
+
+/** Whether a member hands over leadership when it can. */
+export function isReluctant({ avoidsLeadership, isStateLost }: RaftGroupConfig): boolean {
+  return avoidsLeadership === true || isStateLost === true;
+}
 
 export class LostState {
   readonly #member: RaftMember;

@@ -19,10 +19,11 @@ export class MembershipGuard {
   }
 
   /** Handles a peer's handshake. Returns false when the peer's data directory is not the one recorded for it. */
-  async meet(peer: MemberId, incarnation: bigint, mountPoints?: readonly string[]): Promise<boolean> {
+  async meet(peer: MemberId, incarnation: bigint, mountPoints: readonly string[] = []): Promise<boolean> {
     const { options, peerRecords } = this.#member.parts;
     try {
-      const known = await peerRecords.meet(peer, incarnation, mountPoints);
+      const known = await peerRecords.meet(peer, incarnation);
+      if (known) peerRecords.noteMountPoints(peer, mountPoints);
       const fields = { peer: peer.toString(16) };
       if (!known) options.telemetry.logger.log("warn", "rejected a member whose data directory was lost", fields);
       return known;
@@ -33,7 +34,7 @@ export class MembershipGuard {
   }
 
   /** Stops this member: its data directory is not what a peer has recorded. */
-  rejectedBy(by: MemberId, why: Rejection): void {
+  rejectedBy(by: MemberId, why: Rejection = "other-directory"): void {
     const { options, isNew } = this.#member.parts;
     const { memberId } = options.config;
     options.telemetry.logger.log("error", "a peer rejected this member", { by: by.toString(16) });
@@ -87,7 +88,7 @@ export class MembershipGuard {
     const asked = must(others[this.#asked++ % others.length], "the index is in range");
     options.transport.describe(peerAddress(asked)).then(
       (description) => {
-        if (this.#showsDataLoss(description)) return this.rejectedBy(asked.id, "other-directory");
+        if (this.#showsDataLoss(description)) return this.rejectedBy(asked.id);
         const { mark: theirs } = description;
         const newer = theirs.confIndex > this.#member.describe().confIndex;
         if (!newer || theirs.members.some((m) => m.id === memberId)) return;

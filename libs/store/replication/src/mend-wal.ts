@@ -1,9 +1,9 @@
 // Turns a damaged WAL into a sound one (`LogSalvage` in @keelson/wal has the rules), once the missing entries are fetched.
-import { must } from "@keelson/base";
+import { concatBytes, must } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
+import { writeAtomically } from "@keelson/process";
 import {
   encodeBatch,
-  type EntryRecord,
   type LogOwner,
   LogSalvage,
   parseSegmentName,
@@ -12,12 +12,11 @@ import {
   toRaw,
   type WalRecord,
 } from "@keelson/wal";
+import type { LoggedEntry } from "./entry-kinds.ts";
 import { mendBatchRecords } from "./limits.ts";
 import { readFile } from "./wal-files.ts";
 
 export type WalPlace = { readonly disk: Disk; readonly directory: string; readonly owner: LogOwner };
-
-export type LoggedEntry = Pick<EntryRecord, "term" | "entryKind" | "data">;
 
 /** The entry at `index` of any log that has the anchor. */
 export type WantedEntry = { readonly index: number; readonly anchorIndex: number; readonly anchorTerm: number };
@@ -84,22 +83,14 @@ export class DamagedWal {
       ...this.#entries.map((entry) => must(entry.kind === "entry" ? entry : undefined, "no entry is missing")),
       hardState,
     ];
-    const draft = `${directory}/mended.new`;
-    const file = await disk.open(draft, { create: true });
-    try {
-      await file.truncate(0);
-      for (let at = 0, offset = 0; at < records.length; at += mendBatchRecords) {
-        const batch = records.slice(at, at + mendBatchRecords).map(toRaw);
-        const bytes = encodeBatch(batch, { segment, offset }, { batch: 1 + at / mendBatchRecords });
-        await file.write(bytes, offset);
-        offset += bytes.length;
-      }
-      await file.datasync();
-    } finally {
-      await file.close();
+    const batches: Uint8Array[] = [];
+    for (let at = 0, offset = 0; at < records.length; at += mendBatchRecords) {
+      const batch = records.slice(at, at + mendBatchRecords).map(toRaw);
+      const bytes = encodeBatch(batch, { segment, offset }, { batch: 1 + batches.length });
+      batches.push(bytes);
+      offset += bytes.length;
     }
-    await disk.rename(draft, `${directory}/${segmentName(segment)}`);
-    await disk.syncDirectory(directory);
+    await writeAtomically(disk, { path: `${directory}/${segmentName(segment)}`, text: concatBytes(batches) });
     return segment;
   }
 }

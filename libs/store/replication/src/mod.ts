@@ -24,6 +24,7 @@ export { WalWriter, openWal } from "./wal-writer.ts";
 export { isReplica, isReplicaId, memberIdFrom } from "./replica-id.ts";
 export { checkedJson, hasWrongChecksum } from "./checked-json.ts";
 export { usableUrls } from "./guest-links.ts";
-export { DamagedWal, type LoggedEntry, type WantedEntry } from "./mend-wal.ts";
+export type { LoggedEntry } from "./entry-kinds.ts";
+export { DamagedWal, type WantedEntry } from "./mend-wal.ts";
 export { peerRecordsFile } from "./peer-records.ts";
 export { readLogOwner, readStoppedLog, readStoppedMember, removeLog, type StoppedLog } from "./stopped-member.ts";

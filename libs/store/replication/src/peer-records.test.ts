@@ -1,6 +1,7 @@
 // Proves that recorded incarnations survive a crash, that a different one is detected, and that a damaged file is
 // rejected.
-import { createPrng } from "@keelson/base";
+import { createPrng, text } from "@keelson/base";
+import { writeAtomically } from "@keelson/process";
 import { createMemoryDisk } from "@keelson/sim";
 import { describe, expect, test } from "vitest";
 import { openPeerRecords } from "./peer-records.ts";
@@ -33,6 +34,26 @@ describe("the peers that were met", () => {
     expect(peerRecords.met).toEqual([]);
     await peerRecords.meet(1n, 11n);
     expect(await peerRecords.meet(1n, 0n)).toBe(true);
+  });
+
+  test("keep what they have reported, once that is saved", async () => {
+    const disk = createMemoryDisk();
+    const peerRecords = await openPeerRecords(disk, "/wal");
+    await peerRecords.meet(1n, 11n);
+    peerRecords.noteMountPoints(1n, ["/data", "/fast"]);
+    for (const applied of [7, 5]) peerRecords.noteApplied(1n, applied);
+    await peerRecords.saveReports();
+    disk.crash(createPrng("peers"));
+    const again = await openPeerRecords(disk, "/wal");
+    expect([again.appliedBy(1n), again.met[0]?.mountPoints]).toEqual([7, ["/data", "/fast"]]);
+  });
+
+  test("are not taken from a file with another digit, which would reject a sound member", async () => {
+    const disk = createMemoryDisk();
+    await (await openPeerRecords(disk, "/wal")).meet(1n, 0xabcn);
+    const changed = text(disk.peek("/wal/peers.json")).replace("0abc", "0abd");
+    await writeAtomically(disk, { path: "/wal/peers.json", text: changed });
+    await expect(openPeerRecords(disk, "/wal")).rejects.toMatchObject({ code: "raft.peers-damaged" });
   });
 
   test("are not guessed from a damaged file", async () => {

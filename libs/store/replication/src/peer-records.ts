@@ -85,13 +85,9 @@ export class PeerRecords {
   }
 
   /** Like `isKnownAs`, but durably records a peer's first incarnation. Rejects when the write fails. */
-  async meet(peer: MemberId, incarnation: bigint, mountPoints: readonly string[] = []): Promise<boolean> {
+  async meet(peer: MemberId, incarnation: bigint): Promise<boolean> {
     if (!this.isKnownAs(peer, incarnation)) return false;
     const { known, seen } = this.#content;
-    if (mountPoints.length > 0 && mountPoints.join() !== this.#seen(peer).mountPoints.join()) {
-      seen.set(peer, { ...this.#seen(peer), mountPoints });
-      this.#hasUnsavedReports = true;
-    }
     if (incarnation !== 0n && !known.has(peer)) {
       known.set(peer, incarnation);
       // Ids are never reused, so the oldest entries belong to members that left long ago.
@@ -113,6 +109,13 @@ export class PeerRecords {
   noteApplied(peer: MemberId, applied: number): void {
     if (applied <= this.appliedBy(peer)) return;
     this.#content.seen.set(peer, { ...this.#seen(peer), applied });
+    this.#hasUnsavedReports = true;
+  }
+
+  /** Older versions send none. */
+  noteMountPoints(peer: MemberId, mountPoints: readonly string[]): void {
+    if (mountPoints.length === 0 || mountPoints.join() === this.#seen(peer).mountPoints.join()) return;
+    this.#content.seen.set(peer, { ...this.#seen(peer), mountPoints });
     this.#hasUnsavedReports = true;
   }
 

@@ -5,16 +5,14 @@ import type { Timer } from "@keelson/ports";
 import { Raft } from "@keelson/raft";
 import { MembershipGuard } from "./membership-guard.ts";
 import { Compaction } from "./compaction.ts";
-import type { ProposalWaiter, RaftGroup, RaftGroupConfig, RaftGroupOptions, RaftStatus } from "./contract.ts";
-import { entryKinds } from "./entry-kinds.ts";
-import type { LoggedEntry } from "./mend-wal.ts";
+import type { ProposalWaiter, RaftGroup, RaftGroupOptions, RaftStatus } from "./contract.ts";
+import { type LoggedEntry, loggedEntryOf } from "./entry-kinds.ts";
 import { restoreAlone } from "./force-new-cluster.ts";
-import { LostState } from "./lost-state.ts";
+import { leaderOtherThan } from "./leader-change.ts";
+import { isReluctant, LostState } from "./lost-state.ts";
 import type { Member, MemberChange, MemberId } from "./member.ts";
 import {
   announceRetryMs,
-  appliedReportMs,
-  appliedSaveMs,
   catchUpTicksMax,
   checkQuorumTimeouts,
   diskStallMs,
@@ -26,8 +24,9 @@ import {
 import { encodeMemberChange } from "./membership.ts";
 import { OwnEntry } from "./own-entry.ts";
 import { AdaptiveTimeout } from "./adaptive-timeout.ts";
+import { AppliedReports } from "./applied-reports.ts";
 import { ApplyWaiters } from "./apply-waiters.ts";
-import { registerGroupMetrics } from "./group-metrics.ts";
+import { logStatus, registerGroupMetrics } from "./group-metrics.ts";
 import { Handover } from "./handover.ts";
 import { openPeerRecords } from "./peer-records.ts";
 import { type ProposeRequest, ProposalTracker, stopped } from "./proposal-tracker.ts";
@@ -46,6 +45,7 @@ import { openWal } from "./wal-writer.ts";
 export async function createRaftGroup(options: RaftGroupOptions): Promise<RaftGroup> {
   const { config, disk, telemetry, stateMachine, entropy } = options;
   const owner = { clusterId: config.clusterId, memberId: config.memberId };
+  const peerRecords = await openPeerRecords(disk, config.directory);
   const { recovered, wal } = await openWal({
     ...options,
     directory: config.directory,
@@ -54,7 +54,6 @@ export async function createRaftGroup(options: RaftGroupOptions): Promise<RaftGr
     judge: (log) => requireStateMatchesLog(log, stateMachine.appliedIndex),
   });
   const identity = new DataView(entropy.bytes(24).slice().buffer);
-  const peerRecords = await openPeerRecords(disk, config.directory);
   const first = {
     members: config.initialMembers,
     confIndex: config.initialConfIndex ?? 0,
@@ -107,10 +106,6 @@ export async function createRaftGroup(options: RaftGroupOptions): Promise<RaftGr
   return group;
 }
 
-function isReluctant({ avoidsLeadership, isStateLost }: RaftGroupConfig): boolean {
-  return avoidsLeadership === true || isStateLost === true;
-}
-
 type RequestOptions = { readonly timeoutMs?: number };
 type Submission = Pick<ProposeRequest, "kind" | "payload"> & { readonly timeoutMs: number | undefined };
 
@@ -121,6 +116,7 @@ class Group implements RaftGroup {
   readonly #requestTimeoutMs: number;
   readonly #compaction: Compaction;
   readonly #entry: OwnEntry;
+  readonly #reports: AppliedReports;
   readonly #lostState: LostState | undefined;
   readonly #applyWaiters = new ApplyWaiters();
   #timer: Timer | undefined;
@@ -130,9 +126,6 @@ class Group implements RaftGroup {
   #deferredTicks = 0;
   /** When deadlines, the disk and the membership were last checked. */
   #checkedMs = 0;
-  /** When this member last reported its applied index, and saved those of its peers. */
-  #reportedMs = 0;
-  #savedReportsMs = 0;
   #announcing = false;
   #stopping = false;
   /** While the peers are being asked whether this member has lost its data, their messages are ignored. */
@@ -147,6 +140,7 @@ class Group implements RaftGroup {
     this.#requestTimeoutMs = 5_000 + 2 * electionMs;
     this.#adaptiveTimeout = new AdaptiveTimeout(electionMs, { nowMs: this.#now(), term: raft.view().term });
     this.#compaction = new Compaction(member);
+    this.#reports = new AppliedReports(member);
     this.#lostState = options.config.isStateLost === true ? new LostState(member) : undefined;
     this.#entry = new OwnEntry({ config: options.config, peerRecords, onFatal: (error) => member.fatal(error) });
     member.onApplied = (index) => {
@@ -174,7 +168,7 @@ class Group implements RaftGroup {
         transport.checkConnections?.(electionMs * this.#adaptiveTimeout.factor);
       hadLeader = status.leader !== undefined;
       this.#adaptiveTimeout.starvation.turn(this.#now());
-      this.#logStatus(status);
+      logStatus(options.telemetry.logger, status);
       this.#endIdle();
     });
     if (this.#member.members.length === 1) raft.campaign();
@@ -190,9 +184,7 @@ class Group implements RaftGroup {
         handover.greeted(from, avoidsLeadership);
         return this.#guard.meet(from, incarnation, mountPoints);
       },
-      lastIndex: () => raft.view().lastIndex,
-      isOlderCopy: (peer, lastIndex) => lastIndex < peerRecords.appliedBy(peer),
-      onApplied: (peer, index) => peerRecords.noteApplied(peer, index),
+      ...this.#reports.handler,
       isKnownAs: (peer, incarnation) => peerRecords.isKnownAs(peer, incarnation),
       onDisowned: (by, why) => this.#guard.rejectedBy(by, why),
       onMessages: (from, messages) => {
@@ -210,7 +202,7 @@ class Group implements RaftGroup {
         this.#member.guarded(() => {
           options.telemetry.logger.log("info", "peer process ended", { peer: peer.toString(16) });
           this.#endIdle();
-          this.#saveReports();
+          void this.#reports.save();
           // In a fast failover, a member whose state is lost could be the first to campaign.
           if (this.#lostState === undefined || raft.view().role === "leader") raft.peerGone(peer);
           this.#member.wake();
@@ -263,12 +255,12 @@ class Group implements RaftGroup {
     if (before === target) return;
     raft.transferLeadership(target);
     this.#member.wake();
-    await this.#leaderOtherThan(before);
+    const extensionMs = this.#stopping ? 0 : this.#adaptiveTimeout.requestExtensionMs;
+    await leaderOtherThan(this.#member, before, transferTimeoutMs + extensionMs);
   }
 
   entryAt(index: number): LoggedEntry | undefined {
-    const entry = this.#parts.raft.entryAt(index);
-    return entry && { term: entry.term, entryKind: entryKinds[entry.kind], data: entry.data };
+    return loggedEntryOf(this.#parts.raft.entryAt(index));
   }
 
   sendSnapshot(to: MemberId): void {
@@ -318,7 +310,7 @@ class Group implements RaftGroup {
     if (this.#stopping) return;
     this.#stopping = true;
     this.#compaction.stop();
-    const { raft, proposals, reads, wal, peerRecords, options } = this.#parts;
+    const { raft, proposals, reads, wal, options } = this.#parts;
     if (raft.view().role === "leader" && raft.bestSuccessor() !== undefined) {
       await this.transferLeadership().catch((error: unknown) => {
         options.telemetry.logger.log("warn", "leadership transfer failed", { error: messageOf(error) });
@@ -329,10 +321,9 @@ class Group implements RaftGroup {
     proposals.failAll(stopped());
     reads.failAll(stopped());
     this.#applyWaiters.failAll(stopped());
-    options.transport.reportApplied?.(raft.view().applied);
+    this.#reports.send();
     await options.transport.stop();
-    // A write that failed before has ended the member already.
-    await peerRecords.saveReports().catch(() => undefined);
+    await this.#reports.save();
     await wal.close();
   }
 
@@ -341,23 +332,6 @@ class Group implements RaftGroup {
     this.#endIdle();
     this.#parts.proposals.submit({ kind, payload, nowMs: this.#now(), timeoutMs }, waiter);
     this.#member.wake();
-  }
-
-  #leaderOtherThan(before: MemberId | undefined): Promise<void> {
-    const { options } = this.#parts;
-    const extensionMs = this.#stopping ? 0 : this.#adaptiveTimeout.requestExtensionMs;
-    return new Promise((resolve, reject) => {
-      const timer = options.clock.after(transferTimeoutMs + extensionMs, () => {
-        off();
-        reject(new AppError("raft.timeout", "leadership transfer timed out", { retryable: true }));
-      });
-      const off = this.#member.onStatus(({ leader }) => {
-        if (leader === undefined || leader === before) return;
-        timer.cancel();
-        off();
-        resolve();
-      });
-    });
   }
 
   #scheduleTick(ticks = 1): void {
@@ -393,22 +367,10 @@ class Group implements RaftGroup {
       this.#expireRequests(nowMs);
       this.#announce();
       this.#guard.checkForRemoval();
-      this.#exchangeReports(nowMs);
+      this.#reports.ticked(nowMs);
       this.#member.wake();
     });
     this.#scheduleTick(this.#ticksToSleep(elapsedMs));
-  }
-
-  #exchangeReports(nowMs: number): void {
-    if (nowMs - this.#reportedMs < appliedReportMs) return;
-    this.#reportedMs = nowMs;
-    this.#parts.options.transport.reportApplied?.(this.#parts.raft.view().applied);
-    if (nowMs - this.#savedReportsMs >= appliedSaveMs) this.#saveReports();
-  }
-
-  #saveReports(): void {
-    this.#savedReportsMs = this.#now();
-    this.#parts.peerRecords.saveReports().catch((error: unknown) => this.#member.fatal(error));
   }
 
   #expireRequests(nowMs: number): void {
@@ -471,11 +433,6 @@ class Group implements RaftGroup {
       options.clock.after(announceRetryMs, () => (this.#announcing = false));
     };
     this.proposeMemberChange(change).then(() => again(), again);
-  }
-
-  #logStatus({ role, leader, term, members }: RaftStatus): void {
-    const fields = { role, leader: leader?.toString(16) ?? "none", term, members: members.length };
-    this.#parts.options.telemetry.logger.log("info", "raft status", fields);
   }
 
   #now(): number {

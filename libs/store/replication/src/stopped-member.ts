@@ -1,4 +1,5 @@
 // The WAL of a member that is not running: what it holds beyond the state machine, and its removal.
+import { AppError } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
 import { type LogOwner, parseSegmentName, sectorBytes, segmentOwner } from "@keelson/wal";
 import type { CommittedEntry } from "./contract.ts";
@@ -48,10 +49,13 @@ export interface StoppedLog {
   readonly members: readonly Member[];
 }
 
-/** The log of a member whose state is lost. Writes nothing. Throws AppError `wal.damaged` or `wal.foreign`. */
+/** The log of a member whose state is lost. Writes nothing. Throws AppError `wal.damaged`, `wal.foreign` or `raft.data-lost`. */
 export async function readStoppedLog(options: Omit<StoppedMemberOptions, "appliedIndex">): Promise<StoppedLog> {
   const log = await new WalFiles(options.disk, options.directory, 0).recover(options.owner);
   const restored = restoreMember(log, log.start.index, withoutLog);
+  // Replaying it would make an empty store look like a repaired one.
+  if (restored.isNew)
+    throw new AppError("raft.data-lost", `the database is damaged, and ${options.directory} has no log`);
   const known = restored.entries.filter(({ index }) => index <= restored.hardState.commit);
   const { committed, members } = readCommitted(known, { ...restored, mark: new Uint8Array(0) });
   return { startIndex: log.start.index, committed, members };

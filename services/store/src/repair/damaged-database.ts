@@ -2,7 +2,7 @@
 // that cannot succeed changes nothing, and peers can fetch its sound values until then.
 import { AppError, type LogIndex, logIndex } from "@keelson/base";
 import type { StoreState } from "@keelson/etcd";
-import { DamageError, type OrderedStorage, type ValueName } from "@keelson/ports";
+import { DamageError, type DamageListener, type OrderedStorage, type ValueName } from "@keelson/ports";
 import { Turns } from "@keelson/process";
 import { type CommittedEntry, isDiskFull, type ReplicatedStateMachine } from "@keelson/replication";
 import { createStoreStateMachine } from "../member/apply-loop.ts";
@@ -42,20 +42,17 @@ export class DamagedDatabase {
 
   /** Opens it, and reads all of its values. Resolves with how many are damaged, or with undefined if there is worse. */
   async findLostValues(): Promise<number | undefined> {
-    const { world, config } = this.#parts;
-    const onDamage = ({ value }: DamageError): unknown => value && this.#lostValues.set(valueId(value), value);
-    let storage: OrderedStorage | undefined;
+    const old = await this.#open(({ value }) => value && this.#lostValues.set(valueId(value), value));
+    if (old === undefined) return undefined;
     try {
-      storage = await world.openStorage(`${config.dataDir}/data`);
-      const state = await openState({ storage, onDamage });
-      for (const _ of state.scrub.log()) await this.#turns.next();
-      this.#old = { storage, state };
-      return this.#lostValues.size;
+      for (const _ of old.state.scrub.log()) await this.#turns.next();
     } catch (error) {
       if (!(error instanceof DamageError)) throw error;
-      await closeDamaged(storage);
+      await closeDamaged(old.storage);
       return undefined;
     }
+    this.#old = old;
+    return this.#lostValues.size;
   }
 
   /** Resolves with whether the database is sound again. */
@@ -80,12 +77,18 @@ export class DamagedDatabase {
   }
 
   /** What Raft drives meanwhile: it counts entries without applying them, and takes one snapshot. */
-  standIn(startIndex: number): ReplicatedStateMachine {
+  standIn(startIndex: number, onFatal: (error: unknown) => void): ReplicatedStateMachine {
+    let machine: Promise<ReplicatedStateMachine> | undefined;
     let appliedIndex = logIndex(startIndex);
     const refusal = (why: string): AppError => new AppError("raft.overloaded", why, { retryable: true });
     const loader = async (): Promise<ReplicatedStateMachine> => {
       if (this.installedIndex !== undefined || this.#parts.scope.stopped) throw refusal("the member is restarting");
-      return this.#stateMachine(await this.#replacement());
+      // Every later offer would fail in the same way.
+      machine ??= this.#replacement().then((opened) => this.#stateMachine(opened));
+      return machine.catch((error: unknown) => {
+        onFatal(error);
+        throw error;
+      });
     };
     return {
       get appliedIndex() {
@@ -100,12 +103,13 @@ export class DamagedDatabase {
       },
       snapshotRequest: async () => (await (await loader()).snapshotRequest?.()) ?? new Uint8Array(0),
       installSnapshot: async (position, chunks) => {
-        this.#installing = loader().then((machine) => machine.installSnapshot(position, chunks));
+        this.#installing = loader().then((real) => real.installSnapshot(position, chunks));
         try {
           await this.#installing;
         } catch (error) {
           // A sound copy is worth more than the evidence.
           if (isDiskFull(error)) await this.#parts.setAside.remove();
+          if (error instanceof DamageError) onFatal(error);
           throw error;
         } finally {
           this.#installing = undefined;
@@ -133,6 +137,10 @@ export class DamagedDatabase {
     const directory = `${config.dataDir}/data`;
     await this.#closeOld();
     if (note.isSetAside === true) {
+      // An interrupted transfer has left files that need not be sent again.
+      const unfinished = await this.#open();
+      if (unfinished !== undefined) return unfinished;
+      await record("database");
       await world.disk.remove(directory);
     } else {
       await keepNote({ kind: "database" });
@@ -140,8 +148,24 @@ export class DamagedDatabase {
       await setAside.database();
       await keepNote({ kind: "database", isSetAside: true });
     }
-    const storage = await world.openStorage(directory);
-    return { storage, state: await openState({ storage, sha256: () => world.secrets.sha256() }) };
+    const empty = await this.#open();
+    if (empty === undefined)
+      throw new AppError("store.disk-failing", `a new database in ${directory} is damaged at once`);
+    return empty;
+  }
+
+  /** Undefined if it is too damaged to be opened. */
+  async #open(onDamage?: DamageListener): Promise<Opened | undefined> {
+    const { world, config } = this.#parts;
+    let storage: OrderedStorage | undefined;
+    try {
+      storage = await world.openStorage(`${config.dataDir}/data`);
+      return { storage, state: await openState({ storage, onDamage, sha256: () => world.secrets.sha256() }) };
+    } catch (error) {
+      if (!(error instanceof DamageError)) throw error;
+      await closeDamaged(storage);
+      return undefined;
+    }
   }
 
   async #closeOld(): Promise<void> {

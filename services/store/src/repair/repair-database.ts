@@ -4,6 +4,7 @@
 // It takes the first of these that works: fetch the damaged values; replay a WAL that has all entries; receive a snapshot.
 import {
   createRaftGroup,
+  type Member,
   type PeerChannels,
   type RaftGroup,
   readStoppedLog,
@@ -30,11 +31,13 @@ export async function repairDatabase(parts: RepairParts, repair: DatabaseRepair)
   const { world, config, note } = parts;
   const { identity } = repair;
   const log = await readStoppedLog({ disk: world.disk, directory: config.walDir, owner: identity });
-  const members = log.members.length > 0 ? log.members : identity.initialMembers;
-  const isAlone = members.every(({ id }) => id === identity.memberId);
+  const isAlone = log.members.every(({ id }) => id === identity.memberId);
   const database = new DamagedDatabase(parts);
   try {
-    if (note.kind === "value" && (await database.findLostValues()) === 0) return true;
+    if (note.kind === "value" && (await database.findLostValues()) === 0) {
+      await parts.record("value"); // it counts, or an error that no scrub finds would restart the member for ever
+      return true;
+    }
     if (!isAlone && (database.hasOnlyLostValues || log.startIndex > 0)) {
       const outcome = await fromPeers(parts, { ...repair, database, log });
       if (outcome !== "replay") return outcome === "repaired";
@@ -68,7 +71,7 @@ async function fromPeers(parts: RepairParts, rebuild: Rebuild): Promise<"repaire
     ...world,
     scope,
     transport,
-    stateMachine: database.standIn(log.startIndex),
+    stateMachine: database.standIn(log.startIndex, onFatal),
     config: { ...network.raftConfig(identity), autoPromote: false, isStateLost: true },
     onFatal,
     onRemoved: world.removed,
@@ -102,7 +105,7 @@ async function fromPeers(parts: RepairParts, rebuild: Rebuild): Promise<"repaire
   return isReplayed && database.installedIndex === undefined ? "replay" : "repaired";
 }
 
-/** Asks one voter after the other, the leader first. One of release 0.8.0, or one that is damaged too, does not answer. */
+/** Asks one member after the other, the leader first. One of release 0.8.0, or one that is damaged too, does not answer. */
 class SnapshotRequests {
   readonly #group: RaftGroup;
   readonly #peers: PeerChannels;
@@ -117,8 +120,8 @@ class SnapshotRequests {
   async askWhenDue(nowMs: number): Promise<void> {
     const { clusterId, memberId, members, leader } = this.#group.status();
     if (leader === undefined || nowMs < this.#nextMs) return;
-    const voters = members.filter(({ id, isLearner }) => id !== memberId && !isLearner);
-    const order = voters.toSorted((a, b) => Number(b.id === leader) - Number(a.id === leader));
+    const rank = ({ id, isLearner }: Member): number => (id === leader ? 0 : 1) + Number(isLearner);
+    const order = members.filter(({ id }) => id !== memberId).toSorted((a, b) => rank(a) - rank(b));
     const sender = order[this.#asked++ % order.length];
     const channel = sender && this.#peers.connect(sender.id);
     const answer = await channel

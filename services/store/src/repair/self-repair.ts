@@ -219,6 +219,7 @@ export class SelfRepair {
     const { repair, telemetry } = this.#world;
     if (this.#isRestarting) return true;
     if (note === undefined || this.#goesOnAlone || !this.#leaveNote(note)) return false;
+    if (this.#scope.stopped) return false; // the next start does it
     this.#isRestarting = true;
     telemetry.logger.log("error", "this member is damaged, and restarts to repair itself", { cause: note.cause });
     must(repair, "a note was left").restart();
