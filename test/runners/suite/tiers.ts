@@ -41,6 +41,7 @@ export const groups: readonly Group[] = [
       "test/e2e/machines-{address,containers,dns-scaling,dual-stack,firewall,floating-ip,load-balancer}.test.ts",
     ],
   },
+  { name: "machines-failover", tier: "machines", include: ["test/e2e/machines-failover.test.ts"] },
   { name: "machines-operations", tier: "machines", include: ["test/e2e/machines*.test.ts"] },
   {
     name: "e2e-store",
@@ -96,7 +97,7 @@ export const groups: readonly Group[] = [
     name: "light",
     tier: "ci",
     include: [
-      "test/e2e/{bundles,host-firewall,launcher,mount-namespace,pod-network,systemd,unreachable-nodes}.test.ts",
+      "test/e2e/{bundles,fence-rules,host-firewall,launcher,mount-namespace,pod-network,systemd,unreachable-nodes}.test.ts",
       "test/integration/event-log/*.test.ts",
       "services/kube-proxy/proof/*.test.ts",
     ],
