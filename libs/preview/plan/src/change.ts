@@ -75,6 +75,8 @@ export type AdmittedWrite = {
   readonly isCreation?: boolean;
   /** The propagation policy of a deletion, which is `Background` by default. */
   readonly propagation?: "Background" | "Orphan";
+  /** The deletion is a step of an undo, whose user has not named the object. */
+  readonly isUndo?: boolean;
 };
 
 export type Change =

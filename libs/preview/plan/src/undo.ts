@@ -15,7 +15,7 @@ function writesOf(step: UndoStep): readonly AdmittedWrite[] {
   const { namespace, name } = step.ref;
   const target = { resource: resourceId(step.ref), namespace, name };
   const { before = {}, after = {} } = step.preview;
-  if (step.action === "delete") return [{ target }];
+  if (step.action === "delete") return [{ target, isUndo: true }];
   if (step.action === "create") return [{ target, patch: isSecret(step.ref) ? after : step.body, isCreation: true }];
   if (step.replacement === undefined) return [{ target, patch: mergePatchBetween(before, after) }];
   return [{ target, propagation: step.replacement.propagationPolicy }, ...writesOf(step.replacement.creation)];

@@ -51,6 +51,8 @@ export type Write = Subject & {
   readonly isHook?: boolean | undefined;
   /** True for a deletion that nobody has asked for by name: the input only lacks the object. */
   readonly isPruned?: boolean | undefined;
+  /** The deletion is a step of an undo. */
+  readonly isUndo?: boolean | undefined;
   /** The replicas that the manifest states. A workload can also shrink because its manifest no longer states any. */
   readonly statedReplicas?: number | undefined;
   /** The propagation policy of a deletion, which is `Background` by default. */
@@ -173,10 +175,10 @@ export async function tryDelete({ send, isSupported }: DryRuns, subject: Subject
 }
 
 export async function readAdmitted(send: Send, subject: Subject, admitted: AdmittedWrite): Promise<Write> {
-  const { patch, isCreation, propagation } = admitted;
+  const { patch, isCreation, propagation, isUndo } = admitted;
   const headers = patch === undefined ? withoutValues(subject) : {};
   const read: Write = isCreation === true ? subject : await readLive(send, subject, headers);
-  return { ...read, propagation, wanted: patch && (mergePatch(read.live ?? {}, patch) as KubeObject) };
+  return { ...read, propagation, isUndo, wanted: patch && (mergePatch(read.live ?? {}, patch) as KubeObject) };
 }
 
 /** Returns the headers that leave out the values of a Secret. Only an update needs them, to know what it changes. */

@@ -58,7 +58,8 @@ function objectDifferences(simulation: Simulation): readonly Difference[] {
       return [{ type: "created", ref, resourceType, object: (isWhole && stored) || object, isDirect: true }];
     }
     const stored = simulation.before.state.of(resourceType).get(objectKey(write.namespace, write.name));
-    return [{ type: "deleted", ref, resourceType, object: stored ?? object, isDirect: true, isPruned: write.isPruned }];
+    const { isPruned, isUndo } = write;
+    return [{ type: "deleted", ref, resourceType, object: stored ?? object, isDirect: true, isPruned, isUndo }];
   });
   const indirect = appearances(simulation)
     .filter(({ type, object }) => !isBookkeeping(type, object) && !named.has(idOf(refOf(type, object))))

@@ -20,6 +20,8 @@ export type Appearance = {
   readonly isDirect: boolean;
   /** Whether it is deleted only because the input lacks it. */
   readonly isPruned?: boolean | undefined;
+  /** The deletion is a step of an undo. */
+  readonly isUndo?: boolean | undefined;
 };
 
 /** A field that a write sets, alters or removes. */

@@ -47,10 +47,13 @@ function isSweptAway(deletion: Deletion, context: Context): boolean {
   return !deletion.isDirect && !hasOwner && wasRunning(deletion, context);
 }
 
-/** A wrong path or a rendering that failed looks just like this: the input lacks all that ran in a namespace. */
+/**
+ * A wrong path or a rendering that failed looks just like this: the input lacks all that ran in a namespace. So does the
+ * undo of the wrong revision.
+ */
 function isPrunedWithAll(deletion: Deletion, context: Context): boolean {
   return (
-    deletion.isPruned === true &&
+    (deletion.isPruned === true || deletion.isUndo === true) &&
     wasRunning(deletion, context) &&
     context.after.pods(deletion.ref.namespace).length === 0
   );
@@ -157,7 +160,7 @@ export const lifecycleRules: readonly Rule[] = [
     kinds,
     claim: (one, context) =>
       isPrunedWithAll(one, context) &&
-      "is running, and is deleted because the input lacks it. No pod is left in its namespace",
+      `is running, and is deleted ${one.isUndo === true ? "by the undo" : "because the input lacks it"}. No pod is left in its namespace`,
   },
   {
     name: "controller-removed",
