@@ -3,7 +3,7 @@
 import { messageOf } from "@keelson/base";
 import { type Change, keyOfRef } from "@keelson/history";
 import { type ConfirmOptions, confirmWrites } from "./confirm.ts";
-import { executeUndo, runSteps, type UndoClient } from "./execute.ts";
+import { type ExecuteOptions, executeUndo, runSteps, type UndoClient } from "./execute.ts";
 import { assertSafeSteps } from "./invariants.ts";
 import { confirmTimeoutDefaultMs } from "./limits.ts";
 import type { Loss, NoteType, Remark, UndoPlan } from "./plan.ts";
@@ -22,6 +22,7 @@ export type UndoSession = {
   readonly unrecordedWrites?: () => number;
   /** How long to wait for the intended state after the last write. */
   readonly timeoutMs?: number;
+  readonly onStep?: ExecuteOptions["onStep"];
   readonly onWait?: ConfirmOptions["onWait"];
 };
 
@@ -75,7 +76,7 @@ export async function applyUndo(
   const missedBefore = session.unrecordedWrites?.() ?? 0;
   let outcome: Awaited<ReturnType<typeof runSteps>>;
   try {
-    outcome = await runSteps(client, steps, { isDryRun: false, isForced });
+    outcome = await runSteps(client, steps, { isDryRun: false, isForced, onStep: session.onStep });
   } catch (cause) {
     const state = await firstWrite()
       .then((revision) =>

@@ -16,6 +16,8 @@ export type ExecuteOptions = {
   readonly isDryRun: boolean;
   /** Overwrite fields that were changed again. */
   readonly isForced: boolean;
+  /** Called with the index of each step that has been carried out. */
+  readonly onStep?: ((index: number) => void) | undefined;
 };
 
 const done: ApiResponse = { code: 200, body: {} };
@@ -39,12 +41,13 @@ export async function runSteps(
   const run = new UndoRun(client, volumes, options);
   const containers = steps.filter(({ action, ref }) => action === "create" && ref.namespace === "");
   const visited = new Set<string>();
-  for (const step of steps) {
+  for (const [index, step] of steps.entries()) {
     // A dry run cannot check an object whose namespace or definition does not exist yet, nor a second step for one.
     const needsEarlierStep = containers.some(({ ref }) => contains(ref, step.ref));
     const isSecondStep = visited.has(keyOfRef(step.ref));
     visited.add(keyOfRef(step.ref));
     if (!(options.isDryRun && (needsEarlierStep || isSecondStep))) await run.step(step, needsEarlierStep);
+    options.onStep?.(index);
   }
   if (options.isDryRun) return { notes: run.notes, writes: [] };
   for (const step of steps) if (step.action !== "delete") await run.restoreOwners(step);

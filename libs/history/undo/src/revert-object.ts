@@ -10,7 +10,7 @@ import {
   revertManagers,
 } from "@keelson/api";
 import { type Edit, revert, type Reverted, withField } from "@keelson/history";
-import type { ManagedEdit } from "./plan.ts";
+import type { ManagedEdit, UpdateStep } from "./plan.ts";
 import { withoutServerFields } from "./restorable.ts";
 
 const lastApplied = ["metadata", "annotations", lastAppliedAnnotation];
@@ -33,6 +33,11 @@ export function revertObject(current: JsonObject, edits: readonly ManagedEdit[])
     return withRevertedManagers(later, reverted.object, edit);
   }, current);
   return { object, conflicts: [...conflicts] };
+}
+
+/** The step with its conflicts with `current` resolved in its favour. A field that changes once more is a new conflict. */
+export function overwriting(step: UpdateStep, current: JsonObject): UpdateStep {
+  return { ...step, edits: [managedEdit({ before: revertObject(current, step.edits).object, after: current })] };
 }
 
 /** Every `kubectl apply` rewrites this annotation, and the next one compares with it, so that of a later apply stays. */
