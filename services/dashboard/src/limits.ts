@@ -54,6 +54,15 @@ export const reexamination = {
 } as const;
 /** Entries of the feed of changes. */
 export const changesMax = 1_000;
+/** Changes on the first pages and on later ones, and the pages that are read for each hundred commands. */
+export const commandPages = { firstItems: 100, items: 1_000, perHundredMax: 14 } as const;
+/** A workload's latest rollouts, among which one that worked is looked for. */
+export const rolloutsSearchedMax = 10;
+/** Namespaces that are tried for a user who may not read all of them. */
+export const homeCandidatesMax = 100;
+/** Objects that the command palette lists, and the custom kinds that it searches. */
+export const searchResultsMax = 20;
+export const searchedCustomKindsMax = 20;
 /** Objects of one kind at the start of a timeline, changes read for it, and its rows. */
 export const timelineObjectsMax = 500;
 export const timelineRecordsMax = 20_000;
@@ -66,10 +75,26 @@ export const detailTextLengthMax = 4_000;
 export const detailObjectsMax = 2_000;
 /** Pages that a view reads to fill a list of the latest changes or Events. A busy cluster's pages can be empty. */
 export const latestPagesMax = 10;
-/** Log lines that are loaded, and that a browser keeps. */
+/** Log lines that a browser keeps. */
 export const logLinesMax = 5_000;
-/** A drain stops waiting for disruption budgets after this time. */
-export const drainTimeoutMs = 120_000;
+/** Log lines at first, and on each earlier page. */
+export const logPageLines = 1_000;
+/** Containers whose logs are read from kubelets for one view. */
+export const logStreamsMax = 20;
+/** The command that ends a terminal's processes. */
+export const hangUpTimeoutMs = 5_000;
+/** An open preview is computed again this often. */
+export const previewIntervalMs = 1_500;
+/** A running action reports its progress this often. */
+export const progressIntervalMs = 200;
+/** An action plans again this many times, if writes that do not matter to it keep getting in between. */
+export const planAttemptsMax = 10;
+/** A drain or a deletion stops waiting after this time. */
+export const actionWaitMsMax = 3_600_000;
+/** Between two attempts to evict a pod. */
+export const evictionPauseMs = 2_000;
+/** Remarks in the message that follows an action. */
+export const remarksMax = 5;
 /** The reason that a user gives for an action. */
 export const reasonLengthMax = 200;
 /** A response of the identity provider (bytes). */

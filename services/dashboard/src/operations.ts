@@ -5,13 +5,15 @@ import { view } from "./view.ts";
 import { change, changes } from "./views/changes.ts";
 import { clock, revisionAt } from "./views/clock.ts";
 import { controlPlane } from "./views/control-plane.ts";
+import { events } from "./views/events.ts";
 import { clusterProblems, incidents } from "./views/incidents.ts";
 import { list } from "./views/list.ts";
 import { logs } from "./views/logs.ts";
-import { blame, causes, events, object } from "./views/object.ts";
+import { blame, causes, object } from "./views/object.ts";
 import { outages } from "./views/outages.ts";
 import { problems } from "./views/problems.ts";
 import { relatives } from "./views/relatives.ts";
+import { search } from "./views/search.ts";
 import { session } from "./views/session.ts";
 import { terminal } from "./views/terminal.ts";
 import { timeline } from "./views/timeline.ts";
@@ -25,6 +27,7 @@ export const operations = {
   incidents: view("nothing", incidents),
   problems: view("cluster", problems),
   list: view("cluster", list),
+  search: view("cluster", search),
   object: view("cluster", object),
   blame: view("cluster", blame),
   events: view("cluster", events),

@@ -39,4 +39,9 @@ export const unauthorizedCode = 4401;
 /** How users sign in: with the key in the printed address, with a bearer token, or also through an OpenID provider. */
 export type SignInMethod = "key" | "token" | "oidc";
 
-export type Tokens = { readonly token: string; readonly refreshToken?: string | undefined };
+export type Tokens = {
+  readonly token: string;
+  readonly refreshToken?: string | undefined;
+  /** The provider has withheld the refresh token. OpenID Connect lets it insist on a sign-in with `prompt=consent`. */
+  readonly needsConsent?: true;
+};

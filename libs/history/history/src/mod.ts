@@ -9,6 +9,7 @@ export { changedPaths, fieldChanges, pairsOf } from "./diff/field-changes.ts";
 export type { Path } from "./diff/path.ts";
 export { childrenOf, findFields, formatPath, valueAt } from "./diff/path.ts";
 export { type Edit, revert, type Reverted } from "./diff/revert.ts";
+export { yamlLines } from "./diff/yaml-lines.ts";
 export { applicationOf, inventories } from "./gitops/applications.ts";
 export { applicationName, describeOrigin } from "./gitops/describe.ts";
 export { lastAppliedBy } from "./gitops/last-applied.ts";

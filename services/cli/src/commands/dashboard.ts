@@ -84,7 +84,7 @@ ${flagsHelp(flags)}`,
     process.send?.(dashboard.url);
     if (access.mode === "personal" && values.open && !values.json && context.interactive) openBrowser(dashboard);
     await Promise.race(["SIGINT", "SIGTERM", "SIGHUP", "disconnect"].map((event) => once(process, event)));
-    dashboard.close();
+    await dashboard.close();
     return 0;
   },
 };

@@ -1,48 +1,83 @@
 // Deletes an object. The preview lists what goes with it: its dependents, a namespace's contents, a CRD's objects.
-import { type JsonObject, type JsonValue, listAt, textAt } from "@keelson/api";
-import { orElse } from "../cluster/api.ts";
+import { isTerminating, type JsonObject, type JsonValue, listAt, textAt } from "@keelson/api";
+import { messageOf } from "@keelson/base";
+import { uidOf } from "@keelson/history";
+import { isTransient, orElse } from "../cluster/api.ts";
 import { type KindInfo, pathOf, type Target } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";
-import { pageRows, relativesMax } from "../limits.ts";
-import { type Action, kubectl, objectPath } from "./action.ts";
+import { actionWaitMsMax, pageRows, planAttemptsMax, relativesMax } from "../limits.ts";
+import { ClusterChanged, kubectl, objectPath, type Plan, versionOf, writtenPart } from "./action.ts";
+import { describeDeletion } from "./deletion.ts";
+import type { Run } from "./run.ts";
 
 const accept = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
 const options = { apiVersion: "v1", kind: "DeleteOptions", propagationPolicy: "Background" };
 
 type Item = { readonly target: Target; readonly uid: string; readonly owners: readonly string[] };
 
-export function remove(user: User, target: Target): Action {
+/** Controllers create and delete objects of these kinds all the time, so one that has an owner needs no new consent. */
+const transientKinds: ReadonlySet<string> = new Set([
+  ...["pods", "replicasets.apps", "controllerrevisions.apps", "jobs.batch"],
+  ...["endpointslices.discovery.k8s.io", "leases.coordination.k8s.io"],
+]);
+
+export async function planDelete(user: User, target: Target): Promise<Plan> {
+  const path = await objectPath(user, target);
+  const object = await user.api.get(path);
+  await user.api.call("DELETE", path, { ...options, dryRun: ["All"] });
+  const { items, notes } = await dependentsOf(user, target, object);
+  const more = items.length - relativesMax;
+  const hasVolumes = [{ target }, ...items].some((one) => one.target.resource === "persistentvolumeclaims");
+  const lasting = items.filter((one) => one.owners.length === 0 || !transientKinds.has(one.target.resource));
+  const consentedOf = (version: JsonObject): string =>
+    JSON.stringify(target.resource === "leases.coordination.k8s.io" ? uidOf(version) : writtenPart(version));
+  // Listing the dependents takes long enough for the status to change, so the precondition is from a later read.
+  const remove = async (run: Run): Promise<void> => {
+    for (let attempt = 1; ; attempt++) {
+      const latest = await user.api.get(path);
+      if (consentedOf(latest) !== consentedOf(object)) throw new ClusterChanged("the object has changed");
+      try {
+        return await run.write(0, { method: "DELETE", path, body: { ...options, preconditions: versionOf(latest) } });
+      } catch (error) {
+        if (!(error instanceof ClusterChanged) || attempt === planAttemptsMax) throw error;
+      }
+    }
+  };
   return {
-    preview: async () => {
-      const path = await objectPath(user, target);
-      const object = await user.api.get(path);
-      await user.api.call("DELETE", path, { ...options, dryRun: ["All"] });
-      const { items, notes } = await dependentsOf(user, target, object);
-      const more = items.length - relativesMax;
-      const hasVolumes = [{ target }, ...items].some((one) => one.target.resource === "persistentvolumeclaims");
-      return {
-        command: kubectl("delete", target),
-        steps: [{ target }, ...items.slice(0, relativesMax)].map((one) => ({
-          verb: "delete",
-          target: one.target,
-          patch: [],
-        })),
-        notes: [
-          ...(more > 0 ? [`${more} more objects are deleted too.`] : []),
-          ...(hasVolumes
-            ? ["Undo brings back the data of a volume only if it is retained, or while its node still keeps it."]
-            : []),
-          ...notes,
-        ],
-        conflicts: [],
-      };
-    },
+    command: kubectl("delete", target),
+    steps: isTerminating(object) ? [] : [{ verb: "delete", target, patch: [] }],
+    dependents: items.slice(0, relativesMax).map((one) => one.target),
+    notes: [
+      ...(isTerminating(object) ? [`${describeDeletion("It", object)}.`] : []),
+      ...(more > 0 ? [`${more} more objects are deleted too.`] : []),
+      ...(hasVolumes
+        ? ["Undo brings back the data of a volume only if it is retained, or while its node still keeps it."]
+        : []),
+      ...notes,
+    ],
+    basis: [consentedOf(object), lasting.map(({ uid }) => uid)],
     change: async () => ({ kind: "delete", targets: [target] }),
-    perform: async (run) => {
-      await user.api.call("DELETE", await objectPath(user, target), options, run.headers());
-      return [];
+    execute: async (run) => {
+      await remove(run);
+      return waitUntilGone(user, run, { target, uid: uidOf(object) });
     },
   };
+}
+
+/** As kubectl does. Resolves with what holds the object if it gives up. */
+async function waitUntilGone(user: User, run: Run, { target, uid }: Omit<Item, "owners">): Promise<readonly string[]> {
+  const name = `${(await user.kind(target.resource)).kind.toLowerCase()}/${target.name}`;
+  for (const endMs = Date.now() + actionWaitMsMax; Date.now() < endMs; await run.sleep()) {
+    try {
+      const object = await user.object(target, undefined);
+      if (object === undefined || uidOf(object) !== uid) return [];
+      run.waitFor([describeDeletion(name, object)]);
+    } catch (error) {
+      if (!isTransient(error)) throw error;
+      run.waitFor([`it is not known whether ${name} is gone: ${messageOf(error)}`]);
+    }
+  }
+  return run.progress.waiting;
 }
 
 async function dependentsOf(

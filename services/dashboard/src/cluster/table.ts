@@ -1,27 +1,38 @@
 // The rows of one kind as the API server prints them, listed page by page and then kept current by a watch. A table
 // of a past revision is only listed. Rows keep no spec and no annotations.
 import { setTimeout as sleep } from "node:timers/promises";
-import { controllerReference, type JsonObject, type JsonValue, listAt, objectAt, textAt } from "@keelson/api";
+import {
+  controllerReference,
+  type JsonObject,
+  type JsonValue,
+  type Labels,
+  listAt,
+  objectAt,
+  textAt,
+} from "@keelson/api";
 import { backoffMs } from "@keelson/base";
 import { ApiError, hasStatus, withQuery } from "@keelson/control";
 import { firstPageRows, pageRows, restartPauseMsMax, retryMs, watchSeconds } from "../limits.ts";
 import type { Api } from "./api.ts";
+import { isAgeColumn, parseAge, textOfCell } from "./cells.ts";
 import { type Health, healthOfRow } from "./health.ts";
 import { atRevision, type KindInfo, pathOf } from "./kinds.ts";
 
-export type Column = { readonly name: string; readonly isWide: boolean };
+/** The cells of an `isAge` column count the time since something. */
+export type Column = { readonly name: string; readonly isWide: boolean; readonly isAge: boolean };
 
 export type Row = {
   readonly namespace: string;
   readonly name: string;
   readonly uid: string;
   readonly cells: readonly string[];
+  /** For each cell that counts time, by its index: since when. It is as precise as the cell was. */
+  readonly sinceMs?: Readonly<Record<number, number>>;
   readonly health: Health;
   readonly createdMs: number;
   /** When the grace period of its deletion ends. */
   readonly deletionMs: number | undefined;
-  /** `key=value`, separated by spaces. */
-  readonly labels: string;
+  readonly labels: Labels;
   /** The reference to its controller, or else to its first owner. */
   readonly owner: JsonValue | undefined;
 };
@@ -155,24 +166,29 @@ export class Table {
       this.columns = definitions.map((one) => ({
         name: textAt(one, "name"),
         isWide: Number(textAt(one, "priority")) > 0,
+        isAge: isAgeColumn(one),
       }));
     const indexes = new Map(this.columns.map(({ name }, index) => [name, index]));
     return listAt(table, "rows").map((row) => {
       const object = objectAt(row, "object");
       const metadata = objectAt(object, "metadata");
-      // A time relative to the request, as in `3 (5m ago)`, would not stay true.
-      const cells = listAt(row, "cells").map((cell) => textAt(cell).replace(/ \(\w+ ago\)$/, ""));
+      const cells = listAt(row, "cells").map(textOfCell);
+      const cell = (column: string): string => cells[indexes.get(column) ?? -1] ?? "";
+      const isRunningJob = this.#source.kind.id === "jobs.batch" && cell("Status") === "Running";
+      const times = this.columns.flatMap(({ name, isAge }, index) => {
+        const ageMs = isAge || (isRunningJob && name === "Duration") ? parseAge(cell(name)) : undefined;
+        return ageMs === undefined ? [] : [[index, Date.now() - ageMs] as const];
+      });
       return {
         namespace: textAt(metadata, "namespace"),
         name: textAt(metadata, "name"),
         uid: textAt(metadata, "uid"),
         cells,
-        health: healthOfRow(this.#source.kind.id, (column) => cells[indexes.get(column) ?? -1] ?? ""),
+        ...(times.length > 0 && { sinceMs: Object.fromEntries(times) }),
+        health: healthOfRow(this.#source.kind.id, cell),
         createdMs: Date.parse(textAt(metadata, "creationTimestamp")),
         deletionMs: Date.parse(textAt(metadata, "deletionTimestamp")) || undefined,
-        labels: Object.entries(objectAt(metadata, "labels"))
-          .map(([key, value]) => `${key}=${textAt(value)}`)
-          .join(" "),
+        labels: objectAt(metadata, "labels") as Labels,
         owner: controllerReference(object) ?? listAt(metadata, "ownerReferences")[0],
       };
     });

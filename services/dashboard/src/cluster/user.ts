@@ -101,8 +101,7 @@ export class User {
 
   /** Only for hiding what would be rejected. The API server authorizes every request itself. */
   may(verb: string, { resource: id, namespace, name }: Target, subresource = ""): Promise<boolean> {
-    const isReadOnly = this.source !== "cluster" || this.clusterProbe.outage !== undefined;
-    if (isReadOnly && verb !== "get" && verb !== "list") return Promise.resolve(false);
+    if (this.source !== "cluster" && verb !== "get" && verb !== "list") return Promise.resolve(false);
     const [resource = "", ...group] = id.split(".");
     const resourceAttributes = { verb, group: group.join("."), resource, subresource, namespace, name };
     return this.remember(JSON.stringify(resourceAttributes), permissionFreshMs, async () => {

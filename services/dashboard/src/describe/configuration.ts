@@ -15,7 +15,12 @@ export const configMap: Describer = {
 
 export const secret: Describer = {
   covers: ["data", "stringData"],
-  describe: ({ object }) => table("Data (values are hidden)", ["Key", "Size"], sizesOf(objectAt(object, "data"))),
+  describe: ({ object, lacksValues }) =>
+    table(
+      "Data (values are hidden)",
+      ["Key", "Size"],
+      sizesOf(objectAt(object, "data")).map(([key = "", size = ""]) => [key, lacksValues ?? size]),
+    ),
 };
 
 function sizesOf(encoded: JsonObject): readonly (readonly string[])[] {

@@ -29,6 +29,8 @@ export type Described = {
   readonly namespace: string;
   /** The objects that the describer asked for; undefined if the user may not list them. */
   readonly related: readonly JsonObject[] | undefined;
+  /** Set if a Secret has only placeholders for its values. It says why. */
+  readonly lacksValues?: string | undefined;
 };
 
 export type Describer = {

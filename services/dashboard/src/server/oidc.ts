@@ -24,7 +24,8 @@ export class OidcClient {
     this.#redirectUri = redirectUri;
   }
 
-  async authorizationUrl(state: string, challenge: string): Promise<string> {
+  /** Consent is asked only where it is needed, because other providers then want an administrator's each time. */
+  async authorizationUrl(state: string, challenge: string, { asksConsent = false } = {}): Promise<string> {
     const provider = await this.#discover();
     const url = endpointOf(provider, "authorization_endpoint");
     const parameters = {
@@ -32,6 +33,7 @@ export class OidcClient {
       client_id: this.#options.clientId,
       redirect_uri: this.#redirectUri,
       ...scopeParameters(provider, this.#options.scopes),
+      ...(asksConsent && { prompt: "consent" }),
       state,
       code_challenge: challenge,
       code_challenge_method: "S256",
@@ -70,7 +72,11 @@ export class OidcClient {
     const tokens = successOf(answer);
     const token = textAt(tokens, "id_token");
     if (token === "") throw new Error("the identity provider sent no ID token");
-    return { token, refreshToken: textAt(tokens, "refresh_token") || undefined };
+    const refreshToken = textAt(tokens, "refresh_token") || undefined;
+    const isWanted = this.#options.scopes.includes("offline_access");
+    const needsConsent =
+      refreshToken === undefined && isWanted && listAt(provider, "scopes_supported").includes("offline_access");
+    return { token, refreshToken, ...(needsConsent && { needsConsent }) };
   }
 
   async #discover(): Promise<JsonObject> {

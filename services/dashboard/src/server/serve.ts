@@ -33,7 +33,8 @@ export type Dashboard = {
   /** Without a key. */
   readonly url: string;
   readonly issueOneTimeKey: () => string;
-  readonly close: () => void;
+  /** Resolves when the terminals have hung up. */
+  readonly close: () => Promise<void>;
 };
 
 type Site = {
@@ -59,6 +60,7 @@ export async function serveDashboard({
   const secure = loadTls && createTlsServer(loadTls());
   const server = secure ?? createServer();
   const sockets = new WebSocketServer({ noServer: true, maxPayload: messageBytesMax });
+  const tabs = new Set<Promise<void>>();
   server.on("request", (request: IncomingMessage, response: ServerResponse) => {
     respond(site, request, response).catch((error: unknown) => {
       // After 503, a browser keeps its refresh token and tries again.
@@ -72,7 +74,11 @@ export async function serveDashboard({
     socket.on("error", () => socket.destroy());
     if (!isOwn) socket.end("HTTP/1.1 403 Forbidden\r\n\r\n");
     else if (sockets.clients.size >= socketsMax) socket.end("HTTP/1.1 503 Service Unavailable\r\n\r\n");
-    else sockets.handleUpgrade(request, socket, head, (tab) => serveTab(tab, users));
+    else
+      sockets.handleUpgrade(request, socket, head, (tab) => {
+        const served = serveTab(tab, users).finally(() => tabs.delete(served));
+        tabs.add(served);
+      });
   });
   await once(server.listen(port, host), "listening").catch((error: unknown) => {
     throw new AppError("net.address-in-use", `cannot listen on ${host}:${port}: ${messageOf(error)}`, { cause: error });
@@ -81,10 +87,11 @@ export async function serveDashboard({
   return {
     url: publicUrl?.origin ?? `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     issueOneTimeKey: () => users.issueOneTimeKey(),
-    close: () => {
+    close: async () => {
       clearInterval(reloading);
       for (const tab of sockets.clients) tab.terminate();
       server.close().closeAllConnections();
+      await Promise.all(tabs);
       users.close();
     },
   };

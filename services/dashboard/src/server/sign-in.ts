@@ -17,7 +17,12 @@ export async function signIn(
     return { token };
   }
   if (oidc !== undefined) {
-    if (path === "/auth/start") return { url: await oidc.authorizationUrl(field("state"), field("challenge")) };
+    if (path === "/auth/start")
+      return {
+        url: await oidc.authorizationUrl(field("state"), field("challenge"), {
+          asksConsent: body["asksConsent"] === true,
+        }),
+      };
     if (path === "/auth/code") return oidc.redeem(field("code"), field("verifier"));
     if (path === "/auth/refresh") return oidc.refresh(field("refreshToken"));
   }

@@ -5,7 +5,7 @@ import type { WebSocket } from "ws";
 import { ApiError } from "@keelson/control";
 import { Unavailable } from "../cluster/unavailable.ts";
 import type { User } from "../cluster/user.ts";
-import { helloTimeoutMs, operationsMax, unsentBytesMax } from "../limits.ts";
+import { hangUpTimeoutMs, helloTimeoutMs, operationsMax, unsentBytesMax } from "../limits.ts";
 import type { Operation } from "../operation.ts";
 import { operations } from "../operations.ts";
 import { type BrowserMessage, type Failure, heartbeatMs, type ServerMessage, unauthorizedCode } from "../protocol.ts";
@@ -17,9 +17,11 @@ type Running = { readonly stop: AbortController; receive?: (input: unknown) => v
 
 const policyViolation = 1008;
 
-export function serveTab(socket: WebSocket, users: Users): void {
+/** Resolves when the socket has closed and its operations have ended. */
+export async function serveTab(socket: WebSocket, users: Users): Promise<void> {
   const closed = new AbortController();
   const running = new Map<number, Running>();
+  const unfinished = new Set<Promise<void>>();
   let signedIn: SignedIn | undefined;
   const send = (message: ServerMessage): void => socket.send(JSON.stringify(message));
   const deadline = setTimeout(() => socket.terminate(), helloTimeoutMs);
@@ -71,8 +73,10 @@ export function serveTab(socket: WebSocket, users: Users): void {
     if (message.type === "renew" && isWellFormedToken(message.token))
       return signedIn.credential?.replace(message.token);
     const entry = "id" in message ? running.get(message.id) : undefined;
-    if (message.type === "start" && entry === undefined) void start(signedIn.user, message);
-    else if (message.type === "cancel") entry?.stop.abort();
+    if (message.type === "start" && entry === undefined) {
+      const ended = start(signedIn.user, message).finally(() => unfinished.delete(ended));
+      unfinished.add(ended);
+    } else if (message.type === "cancel") entry?.stop.abort();
     else if (message.type !== "input") socket.close(policyViolation);
     else if (entry !== undefined) {
       entry.lastInput = message.input;
@@ -88,12 +92,13 @@ export function serveTab(socket: WebSocket, users: Users): void {
     }
   });
   socket.on("error", () => socket.terminate());
-  socket.on("close", () => {
-    clearTimeout(deadline);
-    clearInterval(heartbeat);
-    for (const { stop } of running.values()) stop.abort();
-    closed.abort();
-  });
+  await new Promise((resolve) => socket.on("close", resolve));
+  clearTimeout(deadline);
+  clearInterval(heartbeat);
+  for (const { stop } of running.values()) stop.abort();
+  // A terminal still needs the user's credentials to hang up.
+  await Promise.race([Promise.all(unfinished), sleep(hangUpTimeoutMs, undefined, { ref: false })]);
+  closed.abort();
 }
 
 function failureOf(error: unknown): Failure {

@@ -1,17 +1,21 @@
 // The feed of changes, and one change with its patch, causes and effects.
 import { type Change, type PatchLine, patchLines, type Shown } from "@keelson/history";
+import { accessTo, noAccess } from "../cluster/access.ts";
+import { requireSaved } from "../cluster/history.ts";
 import { historyScope, type Target, targetOf } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";
 import { changesMax } from "../limits.ts";
 import { type At, type Operation, poll, type Scope } from "../operation.ts";
-import { commandKeyOf, resolveWhen } from "./clock.ts";
+import { resolveWhen } from "./clock.ts";
+import { type Command, LatestCommands } from "./commands.ts";
 
-/** The changes of one command, oldest first. */
-export type Entry = { readonly changes: readonly [Change, ...Change[]]; readonly mayUndo: boolean };
+export type Entry = Command & { readonly mayUndo: boolean };
 
 export type Feed = {
   readonly entries: readonly Entry[];
   readonly hasMore: boolean;
+  /** True if the entries are all that the history has: the user may read everything, and all of it was searched. */
+  readonly isComplete: boolean;
   readonly warning?: string | undefined;
 };
 
@@ -20,6 +24,7 @@ type FeedParameters = Scope & {
   readonly by: string;
   /** Also status updates, and what the cluster's components did. */
   readonly isAll: boolean;
+  /** Of commands. */
   readonly limit: number;
 };
 
@@ -30,35 +35,28 @@ export const changes: Operation<FeedParameters, Feed> = (
   const { user } = context;
   const limit = Math.min(wanted, changesMax);
   const scope = target === undefined ? { namespace } : historyScope(target);
-  let [known, since]: [readonly Change[], number | undefined] = [[], undefined];
-  let warning: string | undefined;
+  requireSaved(user, undefined, scope.namespace);
+  const latest = new LatestCommands(user.api, { ...scope, by, all: isAll }, limit);
   return poll(context, { at, intervalMs: 1_000 }, async () => {
-    const until = at ?? (await resolveWhen(user.api, "now")).revision;
-    const fresh: Change[] = [];
-    const query = { ...scope, by, all: isAll, since, until, limit };
-    for await (const page of user.api.history.pages<Change>("changes", query)) {
-      warning ??= page.warning;
-      if (fresh.push(...page.items) > limit) break;
-    }
-    [known, since] = [[...fresh, ...known].slice(0, limit + 1), until];
-    const entries = commandsOf(known.slice(0, limit)).map(async (group) => ({
-      changes: group,
-      mayUndo: await mayUndo(user, group[0]),
-    }));
-    return { entries: await Promise.all(entries), hasMore: known.length > limit && limit < changesMax, warning };
+    await latest.readUntil(at ?? (await resolveWhen(user.api, "now")).revision);
+    const { commands, hasMore, warning } = latest;
+    const access = target === undefined && commands.length === 0 ? await accessTo(user, namespace) : "all";
+    if (access === "none") throw noAccess(namespace);
+    return {
+      entries: await Promise.all(commands.map(async (one) => ({ ...one, mayUndo: await mayUndo(user, one.first) }))),
+      hasMore: hasMore && limit < changesMax,
+      isComplete: access === "all" && !hasMore,
+      warning,
+    };
   });
 };
-
-/** Takes changes newest first. */
-function commandsOf(all: readonly Change[]): readonly Entry["changes"][] {
-  const byCommand = Map.groupBy(all, commandKeyOf);
-  return [...byCommand.values()].map((group) => group.toReversed() as [Change, ...Change[]]);
-}
 
 const undoVerbs = { create: "delete", update: "update", delete: "create" } as const;
 
 export async function mayUndo(user: User, { type, ref, isReport }: Change): Promise<boolean> {
-  return !isReport && user.may(undoVerbs[type], { ...targetOf(ref), name: "" });
+  // A recording can be read while its cluster does not answer.
+  if (isReport || user.clusterProbe.outage !== undefined) return false;
+  return user.may(undoVerbs[type], { ...targetOf(ref), name: "" });
 }
 
 export type ChangeDetail = Omit<Shown, "change"> & {

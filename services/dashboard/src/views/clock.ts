@@ -2,9 +2,9 @@
 import type { Query } from "@keelson/control";
 import { type Change, describeGap, type Gap } from "@keelson/history";
 import type { Api } from "../cluster/api.ts";
-import { latestItems } from "../cluster/latest-items.ts";
 import type { User } from "../cluster/user.ts";
 import { type Operation, poll, type Scope } from "../operation.ts";
+import { LatestCommands } from "./commands.ts";
 
 export type Moment = { readonly revision: number; readonly atMs: number };
 
@@ -34,7 +34,7 @@ type Resolved = Partial<Moment> & {
   readonly gaps?: readonly Gap[];
 };
 
-const marksMax = 200;
+const marksMax = 100;
 
 /** WHEN is a revision, a time, a time ago or a tag. */
 export function resolveWhen(api: Api, when: string | number, query: Query = {}): Promise<Resolved> {
@@ -52,23 +52,12 @@ export function markOf({ revision, atMs = 0, who, object, did }: Change): Mark {
   return { revision, atMs, label: `${who}: ${object}, ${did}` };
 }
 
-/** Equal for the changes of one command. Its ID alone is a hash, which another user could match. */
-export function commandKeyOf({ user, commandId, revision }: Change): string {
-  return commandId === 0 ? String(revision) : `${commandId} ${user}`;
-}
-
 export const clock: Operation<Scope, Clock> = (context, { at, namespace }) => {
   const { api } = context.user;
-  let [changes, since]: [readonly Change[], number | undefined] = [[], undefined];
+  const recent = new LatestCommands(api, { namespace }, marksMax);
   return poll(context, { at: undefined, intervalMs: 2_000 }, async () => {
     const { revision, atMs, oldest, latest, gaps = [] } = await resolveWhen(api, at ?? "now");
-    const items = await latestItems<Change>(api, "changes", {
-      namespace,
-      since,
-      until: latest,
-      limit: marksMax,
-    });
-    [changes, since] = [[...changes, ...items.toReversed()].slice(-marksMax), latest];
+    await recent.readUntil(latest);
     const next = gaps.length === 0 || revision >= latest ? undefined : await resolveWhen(api, revision + 1);
     return {
       oldest,
@@ -77,9 +66,7 @@ export const clock: Operation<Scope, Clock> = (context, { at, namespace }) => {
       nowMs: Math.max(context.user.nowMs(), atMs ?? 0),
       gaps: gaps.map((gap) => ({ fromMs: gap.fromMs, untilMs: gap.untilMs, label: describeGap(gap) })),
       isSaved: context.user.isSaved,
-      marks: changes
-        .filter((change, index) => index === 0 || commandKeyOf(change) !== commandKeyOf(changes[index - 1] ?? change))
-        .map(markOf),
+      marks: recent.commands.map(({ first }) => markOf(first)).sort((a, b) => a.revision - b.revision),
     };
   });
 };

@@ -4,6 +4,8 @@ import { hasStatus } from "@keelson/control";
 import type { MemberStatus } from "@keelson/etcd-client";
 import type { Retention } from "@keelson/history";
 import { isTransient, orElse } from "../cluster/api.ts";
+import { hasHistory, requireLive } from "../cluster/history.ts";
+import { Unavailable } from "../cluster/unavailable.ts";
 import { type Operation, poll } from "../operation.ts";
 
 export type Leader = {
@@ -34,7 +36,15 @@ export type ControlPlane = Status & {
 const pollMs = 400;
 const pollsPerRetention = 25;
 
-export const controlPlane: Operation<object, ControlPlane> = (context) => {
+export const controlPlane: Operation<object, ControlPlane> = async (context, parameters) => {
+  const { user } = context;
+  requireLive(user, "the members of the control plane");
+  if (user.api.router !== undefined || !(await hasHistory(user)))
+    throw new Unavailable("not-saved", "only a Keelson cluster reports on its control plane");
+  await follow(context, parameters);
+};
+
+const follow: Operation<object, ControlPlane> = (context) => {
   const { api } = context.user;
   let objects: Omit<ControlPlane, keyof Status | "retention"> = { apiServers: [], leaders: [] };
   let retention: Retention | undefined;

@@ -10,10 +10,12 @@ import {
   type Report,
   type RootCause,
 } from "@keelson/why/examine";
+import type { ActionRequest } from "../actions/actions.ts";
 import { hasHistory, savedStateAt } from "../cluster/history.ts";
 import type { User } from "../cluster/user.ts";
 import { effectsShownMax, examinationsMax, problemsShownMax } from "../limits.ts";
 import { mayUndo } from "./changes.ts";
+import { remedyFor } from "./remedy.ts";
 
 /** A root cause as its card shows it. */
 export type Problem = Pick<
@@ -36,8 +38,8 @@ export type Problem = Pick<
   readonly quotes: readonly Quote[];
   /** The objects that it breaks beyond those in `breaks`. */
   readonly moreBroken: number;
-  /** Whether the user may undo the cause, or else the first suspect. */
-  readonly mayUndo: boolean;
+  /** What takes back the cause, or else the first suspect. Undefined if the user may not. */
+  readonly remedy: ActionRequest | undefined;
 };
 
 /** What is wrong, what was checked, and what is not known. */
@@ -54,6 +56,8 @@ const examining = new Set<User>();
 const turnPollMs = 50;
 /** Tabs that ask the same at about the same time share one examination. */
 const sharedMs = 500;
+/** A remedy depends only on the past. */
+const remedyFreshMs = 60_000;
 
 /** Examines a scope at a revision, or with undefined in the present. */
 export function diagnosisOf(user: User, question: Question, at: number | undefined): Promise<Diagnosis> {
@@ -92,6 +96,7 @@ async function shownOf(user: User, report: Report): Promise<Diagnosis> {
 async function problemOf(user: User, root: RootCause): Promise<Problem> {
   const { id, title, severity, isInferred, sinceMs, owner, reason, alike, symptom, breaks, history, next } = root;
   const first = history?.change ?? history?.suspects[0]?.change;
+  const isOffered = first !== undefined && isUndoable(first, root) && (await mayUndo(user, first));
   return {
     ...{ id, title, severity, isInferred, owner, reason, alike, symptom, history, next },
     sinceMs: sinceMs ?? history?.change?.atMs,
@@ -100,6 +105,8 @@ async function problemOf(user: User, root: RootCause): Promise<Problem> {
     quotes: quotesOf(root),
     breaks: breaks.slice(0, effectsShownMax),
     moreBroken: Math.max(0, breaks.length - effectsShownMax),
-    mayUndo: first !== undefined && isUndoable(first, root) && (await mayUndo(user, first)),
+    remedy: isOffered
+      ? await user.remember(`remedy ${first.revision}`, remedyFreshMs, () => remedyFor(user, first))
+      : undefined,
   };
 }

@@ -10,7 +10,7 @@ import { type Selection, selectRows } from "./select-rows.ts";
 
 export type Window = { readonly offset: number; readonly count: number };
 
-export type ListRow = Pick<Row, "namespace" | "name" | "cells" | "health" | "createdMs">;
+export type ListRow = Pick<Row, "namespace" | "name" | "cells" | "sinceMs" | "health" | "createdMs">;
 
 export type ListPage = {
   readonly columns: readonly Column[];
@@ -68,6 +68,6 @@ export const list: Operation<Parameters, ListPage, Window> = async (context, par
   }
 };
 
-function listRowOf({ namespace, name, cells, health, createdMs }: Row): ListRow {
-  return { namespace, name, cells, health, createdMs };
+function listRowOf({ namespace, name, cells, sinceMs, health, createdMs }: Row): ListRow {
+  return { namespace, name, cells, ...(sinceMs && { sinceMs }), health, createdMs };
 }

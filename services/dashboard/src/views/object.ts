@@ -1,18 +1,29 @@
-// One object: its summary, its YAML with blame, its causes and its Events.
-import { fieldAt, type JsonObject, type JsonValue, listAt, objectAt, textAt } from "@keelson/api";
+// One object: its summary, its YAML with blame, and its causes.
+import { fieldAt, type JsonObject, type JsonValue, listAt, numberAt, objectAt, textAt } from "@keelson/api";
+import { AppError } from "@keelson/base";
 import { ApiError } from "@keelson/control";
-import { type Blame, type Change, mapSecretValues, pageItemsDefault, type PastEvent } from "@keelson/history";
-import { hidePrivateKeys } from "@keelson/history/redaction";
+import {
+  type Blame,
+  type BlameLine,
+  builtinRef,
+  type Change,
+  lacksValues,
+  mapSecretValues,
+  withoutBookkeeping,
+  yamlLines,
+} from "@keelson/history";
+import { hidePrivateKeys, hideSensitive } from "@keelson/history/redaction";
 import type { Explanation } from "@keelson/why";
 import { orElse } from "../cluster/api.ts";
-import { latestItems } from "../cluster/latest-items.ts";
 import { type State, stateOf } from "../cluster/health.ts";
+import { hasCurrentHistory, hasHistory, requireSaved } from "../cluster/history.ts";
 import { atRevision, historyScope, pathOf, type Target } from "../cluster/kinds.ts";
 import type { User } from "../cluster/user.ts";
 import { describeObject, describers } from "../describe/describe.ts";
 import { type Detail, shortened } from "../describe/detail.ts";
 import { detailObjectsMax } from "../limits.ts";
 import { type At, type Operation, poll } from "../operation.ts";
+import { resolveWhen } from "./clock.ts";
 
 export type ObjectParameters = At & { readonly target: Target };
 
@@ -24,12 +35,19 @@ export type Container = Record<"name" | "image" | "state" | "restarts" | "reques
 
 export type ActionName = "edit" | "scale" | "restart" | "cordon" | "uncordon" | "drain" | "delete";
 
+export type Gone = {
+  /** Undefined if the recording does not have it yet. */
+  readonly deletion: Change | undefined;
+  /** False if it went during a gap of the recording. It may then have had later versions than the one that is shown. */
+  readonly isLastVersion: boolean;
+};
+
 export type Summary = {
   readonly kind: string;
   readonly state: State;
   readonly createdMs: number;
-  /** Set if the object no longer exists. The summary is then of its last version. */
-  readonly deletion: Change | undefined;
+  /** Set if the object no longer exists. */
+  readonly gone: Gone | undefined;
   /** What `kubectl describe` says besides the rest of this summary. */
   readonly details: readonly Detail[];
   readonly labels: readonly (readonly [string, string])[];
@@ -37,24 +55,38 @@ export type Summary = {
   readonly conditions: readonly Condition[];
   /** Of the pod, or of the workload's template. */
   readonly containers: readonly Container[];
-  readonly replicas: number;
+  /** The one that kubectl takes if none is named. */
+  readonly defaultContainer: string;
+  /** Of its scale subresource. Undefined if it cannot be scaled, or has no count yet. */
+  readonly replicas: number | undefined;
   /** What the user may do with it. Nothing can be done in the past. */
   readonly actions: readonly ActionName[];
   readonly mayExec: boolean;
 };
 
-type Version = { readonly object: JsonObject; readonly deletion: Change | undefined; readonly at: number | undefined };
+type Version = { readonly object: JsonObject; readonly gone: Gone | undefined; readonly at: number | undefined };
 
-/** The object at a revision or, if it had been deleted by then, just before its deletion. */
+/** The object at a revision or, if it had been deleted by then, the last version that the history has seen. */
 export async function lastVersion(user: User, { target, at }: ObjectParameters): Promise<Version> {
+  requireSaved(user, await user.kind(target.resource), target.namespace, target.name);
   const current = await user.object(target, at);
-  if (current !== undefined) return { object: current, deletion: undefined, at };
-  const query = { ...historyScope(target), until: at, all: true, limit: 1 };
-  const [deletion] = (await user.api.history.get<{ items: Change[] }>("changes", query)).items;
-  const last = deletion && (await user.object(target, deletion.revision - 1));
-  if (deletion !== undefined && last !== undefined) return { object: last, deletion, at: deletion.revision - 1 };
+  if (current !== undefined) return { object: current, gone: undefined, at };
+  const isAway = at === undefined && user.recorderProbe?.outage !== undefined;
+  const last = !isAway && (await hasHistory(user)) ? await lastSeen(user, { target, at }) : undefined;
+  if (last !== undefined) return last;
   const message = `${target.resource}/${target.name} ${at === undefined ? "does not exist" : "did not exist at that time"}`;
   throw new ApiError({ code: 404, body: { message } });
+}
+
+async function lastSeen(user: User, { target, at }: ObjectParameters): Promise<Version | undefined> {
+  const until = at ?? (await resolveWhen(user.api, "now")).revision;
+  const query = { ...historyScope(target), until, all: true, limit: 1 };
+  const [latest] = (await user.api.history.get<{ items: Change[] }>("changes", query)).items;
+  const deletion = latest?.type === "delete" ? latest : undefined;
+  const revision = deletion === undefined ? until : deletion.revision - 1;
+  const object = await user.object(target, revision);
+  const isLastVersion = deletion !== undefined && deletion.authorFrom !== "list";
+  return object && { object, gone: { deletion, isLastVersion }, at: revision };
 }
 
 export function podSpecOf(object: JsonObject): JsonValue | undefined {
@@ -66,7 +98,7 @@ export const object: Operation<ObjectParameters, Summary> = (context, parameters
   poll(context, { at: parameters.at, intervalMs: 1_000 }, async (): Promise<Summary> => {
     const { user } = context;
     const { target } = parameters;
-    const { object: whole, deletion, at } = await lastVersion(user, parameters);
+    const { object: whole, gone, at } = await lastVersion(user, parameters);
     const isSecret = target.resource === "secrets";
     const found = isSecret ? whole : hidePrivateKeys(whole);
     const isLive = at === undefined;
@@ -74,27 +106,38 @@ export const object: Operation<ObjectParameters, Summary> = (context, parameters
     // People and tools repeat a Secret's values in its labels and annotations.
     const labels = objectAt(isSecret ? mapSecretValues(found, () => "") : found, "metadata", "labels");
     const annotations = isSecret ? {} : objectAt(found, "metadata", "annotations");
+    const actions = isLive ? await actionsOf(user, target, found) : [];
+    const containers = containersOf(found);
+    const chosen = textAt(found, "metadata", "annotations", "kubectl.kubernetes.io/default-container");
     return {
       kind: (await user.kind(target.resource)).kind,
-      state: deletion === undefined ? stateOf(target.resource, found) : { health: "done", label: "Deleted" },
+      state: gone === undefined ? stateOf(target.resource, found) : { health: "done", label: "Deleted" },
       createdMs: Date.parse(textAt(found, "metadata", "creationTimestamp")),
-      deletion,
+      gone,
       details: describeObject(target.resource, {
         object: found,
         namespace: target.namespace,
         related: await relatedTo(user, target, at),
+        lacksValues: user.isSaved ? "not in this file" : lacksValues(found) ? "not recorded" : undefined,
       }),
       labels: scalarsOf(labels),
       annotations: scalarsOf(annotations)
         .filter(([key]) => !key.endsWith("/last-applied-configuration"))
         .map(([key, value]) => [key, shortened(value)]),
       conditions: listAt(found, "status", "conditions").map(conditionFrom),
-      containers: containersOf(found),
-      replicas: Number(textAt(found, "spec", "replicas")),
-      actions: isLive ? await actionsOf(user, target, found) : [],
+      containers,
+      defaultContainer: (containers.find(({ name }) => name === chosen) ?? containers[0])?.name ?? "",
+      replicas: actions.includes("scale") ? await replicasOf(user, target) : undefined,
+      actions,
       mayExec: isRunning && (await user.may("create", target, "exec")),
     };
   });
+
+/** The scale subresource of a custom resource fails while the field of its count is missing. */
+async function replicasOf(user: User, { resource, namespace, name }: Target): Promise<number | undefined> {
+  const { code, body } = await user.api.send("GET", `${pathOf(await user.kind(resource), namespace, name)}/scale`);
+  return code === 200 ? (numberAt(body, "spec", "replicas") ?? 0) : undefined;
+}
 
 const relatedFreshMs = 5_000;
 
@@ -169,25 +212,30 @@ async function actionsOf(user: User, target: Target, found: JsonObject): Promise
   return allowed.flatMap(([name, isAllowed]) => (isAllowed ? [name] : []));
 }
 
-export const blame: Operation<ObjectParameters & { readonly hasStatus: boolean }, Blame> = (
-  context,
-  { target, at, hasStatus },
-) =>
-  poll(context, { at, intervalMs: 2_000 }, () =>
-    context.user.api.history.get<Blame>("blames", { ...historyScope(target), until: at, all: hasStatus }),
-  );
+/** Without a history that is up to date, the lines are those of the cluster's object, and have no blame. */
+export type Yaml = Pick<Blame, "changes"> & {
+  readonly lines: readonly (Pick<BlameLine, "text"> & Partial<Pick<BlameLine, "revision" | "before">>)[];
+  readonly hasBlame: boolean;
+};
+
+export const blame: Operation<ObjectParameters & { readonly hasStatus: boolean }, Yaml> = (context, parameters) =>
+  poll(context, { at: parameters.at, intervalMs: 2_000 }, async () => {
+    const { user } = context;
+    const { target, at, hasStatus } = parameters;
+    if (at !== undefined || (await hasCurrentHistory(user))) {
+      const query = { ...historyScope(target), until: at, all: hasStatus };
+      // A recording may lack the kind, or an object that is a moment old.
+      const blamed = await user.api.history.get<Blame>("blames", query).catch((error: unknown) => {
+        if (at !== undefined || user.api.router === undefined || !(error instanceof AppError)) throw error;
+      });
+      if (blamed !== undefined) return { ...blamed, hasBlame: true };
+    }
+    const found = withoutBookkeeping((await lastVersion(user, parameters)).object, { hasStatus });
+    const { after = {} } = hideSensitive(builtinRef(target.resource, "", ""), { before: undefined, after: found });
+    return { lines: yamlLines(after).map(({ text }) => ({ text })), changes: [], hasBlame: false };
+  });
 
 export const causes: Operation<ObjectParameters, Explanation> = (context, { target, at }) =>
   poll(context, { at, intervalMs: 2_000 }, () =>
     context.user.api.history.get<Explanation>("explanations", { ...historyScope(target), until: at }),
   );
-
-/** Newest first. An Event that repeats is listed once. */
-export const events: Operation<ObjectParameters, readonly PastEvent[]> = (context, { target, at }) =>
-  poll(context, { at, intervalMs: 3_000 }, async () => {
-    const query = { ...historyScope(target), until: at, limit: pageItemsDefault };
-    const items = await orElse(latestItems<PastEvent>(context.user.api, "events", query), []);
-    return [...Map.groupBy(items, ({ reason, message }) => `${reason} ${message}`).values()].flatMap((same) =>
-      same.slice(0, 1),
-    );
-  });

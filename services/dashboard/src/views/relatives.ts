@@ -1,5 +1,15 @@
 // The objects around one object: its owners, what it owns, and what it uses or selects.
-import { controllerReference, type JsonObject, listAt, objectAt, textAt } from "@keelson/api";
+import {
+  controllerReference,
+  type JsonObject,
+  type Labels,
+  listAt,
+  objectAt,
+  selectorMatches,
+  selectorOfSet,
+  textAt,
+} from "@keelson/api";
+import { hasStatus } from "@keelson/control";
 import { orElse } from "../cluster/api.ts";
 import { type Health, stateOf } from "../cluster/health.ts";
 import { kindOfOwner, type Target } from "../cluster/kinds.ts";
@@ -17,6 +27,8 @@ export type Relatives = {
   /** What it refers to, the pods that it selects, or the pods on it. */
   readonly linked: readonly Relative[];
   readonly isTruncated: boolean;
+  /** The kinds that the user may not list. */
+  readonly forbidden: readonly string[];
 };
 
 /** What built-in controllers create, by the owner's kind. An operator can create any of them. */
@@ -46,14 +58,17 @@ export const relatives: Operation<ObjectParameters, Relatives> = async (context,
   for (const id of isCustom ? ownedByOperators : (ownedKinds[target.resource] ?? []))
     tables.set(id, user.table(await user.kind(id), target.namespace, at, signal));
   await Promise.all(tables.values().map((table) => table.settled()));
-  await poll(context, { at, intervalMs: 2_000 }, async () => {
+  await poll(context, { at: parameters.at, intervalMs: 2_000 }, async () => {
+    const failed = [...tables].filter(([, { error }]) => error !== undefined);
+    for (const [, { error }] of failed) if (!hasStatus(error, 403)) throw error;
+    const forbidden = failed.map(([id]) => id);
     const { object } = await lastVersion(user, parameters);
     const owners = await ownersOf(user, target, object, at);
     const own = { target, health: stateOf(target.resource, object).health, depth: owners.length };
     const tree = [...owners, own, ...descendantsOf(tables, textAt(object, "metadata", "uid"), own.depth + 1)];
     const linked = [...referencesOf(target, object), ...podsOf(tables.get("pods"), target, object)];
     const isTruncated = Math.max(tree.length, linked.length) > relativesMax;
-    return { tree: tree.slice(0, relativesMax), linked: linked.slice(0, relativesMax), isTruncated };
+    return { tree: tree.slice(0, relativesMax), linked: linked.slice(0, relativesMax), isTruncated, forbidden };
   });
 };
 
@@ -94,15 +109,11 @@ function relativeOf(resource: string, { namespace, name, health }: Row, depth: n
 }
 
 function podsOf(pods: Table | undefined, { resource, name }: Target, object: JsonObject): readonly Relative[] {
-  const selector = Object.entries(objectAt(object, "spec", "selector")).map(
-    ([key, value]) => `${key}=${textAt(value)}`,
+  const selector = selectorOfSet(
+    resource === "services" ? (objectAt(object, "spec", "selector") as Labels) : undefined,
   );
   const isLinked = (row: Row): boolean =>
-    resource === "nodes"
-      ? pods?.cell(row, "Node") === name
-      : resource === "services" &&
-        selector.length > 0 &&
-        selector.every((label) => row.labels.split(" ").includes(label));
+    resource === "nodes" ? pods?.cell(row, "Node") === name : selectorMatches(selector, row.labels);
   return [...(pods?.rows.values() ?? [])].filter(isLinked).map((row) => relativeOf("pods", row, 0));
 }
 

@@ -1,9 +1,11 @@
-// Filters, sorts and counts the rows of a table. Pure.
+// Filters, sorts and counts the rows of a table.
+import { sortKeyOf } from "../cluster/cells.ts";
 import type { Health } from "../cluster/health.ts";
 import type { Column, Row } from "../cluster/table.ts";
+import { parseFilter } from "./filter.ts";
 
 export type Selection = {
-  /** Words that must all occur in a row's cells, namespace or labels, in any letter case. `-word` must not. */
+  /** Label selectors and words, as `parseFilter` takes them. */
   readonly filter: string;
   /** Only rows in this state; empty for all. */
   readonly health: Health | "";
@@ -13,22 +15,19 @@ export type Selection = {
 
 export type Selected = {
   readonly rows: readonly Row[];
-  /** Of the rows that match the words. */
+  /** Of the rows that match the filter. */
   readonly counts: Partial<Record<Health, number>>;
   readonly seen: number;
 };
 
 export function selectRows(all: Iterable<Row>, columns: readonly Column[], selection: Selection): Selected {
-  const words = selection.filter
-    .toLowerCase()
-    .split(/\s+/)
-    .filter((word) => word !== "" && word !== "-");
+  const matches = parseFilter(selection.filter);
   const counts: Partial<Record<Health, number>> = {};
   const rows: Row[] = [];
   let seen = 0;
   for (const row of all) {
     seen++;
-    if (words.length > 0 && !matches(row, words)) continue;
+    if (!matches(row)) continue;
     counts[row.health] = (counts[row.health] ?? 0) + 1;
     if (selection.health === "" || selection.health === row.health) rows.push(row);
   }
@@ -36,18 +35,15 @@ export function selectRows(all: Iterable<Row>, columns: readonly Column[], selec
   return { rows: selection.sort === "" ? rows : sorted(rows, columns, selection.sort), counts, seen };
 }
 
-function matches({ namespace, cells, labels }: Row, words: readonly string[]): boolean {
-  const text = `${namespace} ${cells.join(" ")} ${labels}`.toLowerCase();
-  return words.every((word) => (word.startsWith("-") ? !text.includes(word.slice(1)) : text.includes(word)));
-}
-
 function sorted(rows: readonly Row[], columns: readonly Column[], sort: string): readonly Row[] {
   const [column, sign] = sort.startsWith("-") ? [sort.slice(1), -1] : [sort, 1];
   const index = columns.findIndex(({ name }) => name === column);
+  const nowMs = Date.now();
   const keyOf = (row: Row): string | number => {
     if (column === "Age") return -row.createdMs;
-    const cell = column === "Namespace" ? row.namespace : (row.cells[index] ?? "");
-    return /^\d+(?:\/\d+)?$/.test(cell) ? Number.parseInt(cell, 10) : cell;
+    if (column === "Name" || column === "Namespace") return column === "Name" ? row.name : row.namespace;
+    const sinceMs = row.sinceMs?.[index];
+    return sinceMs === undefined ? sortKeyOf(column, row.cells[index] ?? "") : nowMs - sinceMs;
   };
   return rows
     .map((row) => ({ row, key: keyOf(row) }))

@@ -2,7 +2,9 @@
 import { type JsonObject, listAt, textAt } from "@keelson/api";
 import { hasStatus } from "@keelson/control";
 import { type Change, type ChangeRecord, type PastEvent, resourceName } from "@keelson/history";
+import { accessTo, noAccess } from "../cluster/access.ts";
 import { orElse } from "../cluster/api.ts";
+import { requireSaved } from "../cluster/history.ts";
 import { atRevision, type KindInfo, pathOf, type Target } from "../cluster/kinds.ts";
 import { latestItems } from "../cluster/latest-items.ts";
 import type { User } from "../cluster/user.ts";
@@ -29,6 +31,9 @@ export const timeline: Operation<Parameters, Timeline> = async (context, { at, s
   const { user } = context;
   const { api } = user;
   const namespace = target?.namespace ?? scope.namespace;
+  requireSaved(user, undefined, namespace);
+  if (target === undefined && namespace !== "" && (await accessTo(user, namespace)) === "none")
+    throw noAccess(namespace);
   const kinds = (await user.kinds()).filter(({ id, isNamespaced }) => {
     const isInScope = target === undefined ? isNamespaced || namespace === "" : isNamespaced && namespace !== "";
     return id === target?.resource || (shown.has(id) && isInScope);
@@ -57,6 +62,7 @@ export const timeline: Operation<Parameters, Timeline> = async (context, { at, s
   };
   await poll(context, { at, intervalMs: 2_000 }, async () => {
     const range = { namespace, since, until: at ?? (await resolveWhen(api, "now")).revision };
+    if (range.until < since) throw new Error("the history has gone back to an earlier revision");
     const recordsOf = async ({ id }: KindInfo): Promise<void> => {
       for await (const { ref, revision, cause, object } of api.history.items<ChangeRecord>("records", {
         ...range,

@@ -1,7 +1,9 @@
 // CPU and memory over time, with what the pods request and the changes that people made.
 import { type JsonObject, listAt, objectAt, parseQuantity, textAt } from "@keelson/api";
 import type { Change } from "@keelson/history";
+import { hasHistory, requireLive } from "../cluster/history.ts";
 import { historyScope } from "../cluster/kinds.ts";
+import { Unavailable } from "../cluster/unavailable.ts";
 import { type Operation, poll } from "../operation.ts";
 import { type Mark, markOf, timeOf } from "./clock.ts";
 import { lastVersion, type ObjectParameters, podSpecOf } from "./object.ts";
@@ -29,6 +31,9 @@ export const usage: Operation<ObjectParameters & { readonly spanMs: number }, Us
   poll(context, { at: parameters.at, intervalMs: 10_000 }, async () => {
     const { user } = context;
     const { at, target, spanMs } = parameters;
+    requireLive(user, "metrics");
+    if (user.api.router !== undefined || !(await hasHistory(user)))
+      throw new Unavailable("not-saved", "only a Keelson cluster keeps metrics for these charts");
     const [scope, until] = [historyScope(target), await timeOf(user, at)];
     const [measured, { items }, { object }] = await Promise.all([
       user.api.history.get<Measured>("usage", { ...scope, since: until - spanMs, until, limit: seriesMax }),

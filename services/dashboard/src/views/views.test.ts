@@ -17,16 +17,16 @@ const kinds = [
 ];
 const owner = (kind: string, name: string) => ({ apiVersion: "apps/v1", kind, name, controller: true });
 const row = (name: string, more: Partial<Row> = {}): Row => ({
-  ...{ namespace: "shop", name, uid: name, cells: [name], health: "ok", labels: "" },
+  ...{ namespace: "shop", name, uid: name, cells: [name], health: "ok", labels: {} },
   ...{ createdMs: 0, deletionMs: undefined, owner: undefined, ...more },
 });
 
 describe("selectRows", () => {
-  const columns = ["Name", "Restarts"].map((name) => ({ name, isWide: false }));
+  const columns = ["Name", "Restarts"].map((name) => ({ name, isWide: false, isAge: false }));
   const rows = [
-    row("web-b", { cells: ["web-b", "10"], labels: "app=web", health: "failed", createdMs: 3 }),
-    row("db", { cells: ["db", "9"], labels: "app=db", createdMs: 1 }),
-    row("web-a", { cells: ["web-a", "100"], labels: "app=web", createdMs: 2 }),
+    row("web-b", { cells: ["web-b", "10"], labels: { app: "web" }, health: "failed", createdMs: 3 }),
+    row("db", { cells: ["db", "9"], labels: { app: "webhook" }, createdMs: 1 }),
+    row("web-a", { cells: ["web-a", "100"], labels: { app: "web", tier: "front" }, createdMs: 2 }),
   ];
   const select = (selection: object) => selectRows(rows, columns, { filter: "", health: "", sort: "", ...selection });
 
@@ -35,7 +35,12 @@ describe("selectRows", () => {
     [{ sort: "Restarts" }, "db web-b web-a"],
     [{ sort: "-Restarts" }, "web-a web-b db"],
     [{ sort: "Age" }, "web-b web-a db"],
-    [{ filter: " APP=web  -100 " }, "web-b"],
+    [{ filter: " app=web  -100 " }, "web-b"],
+    [{ filter: "app!=web" }, "db"],
+    [{ filter: "app = web, tier=front" }, "web-a"],
+    [{ filter: "WEB- app in (web, db),!tier" }, "web-b"],
+    [{ filter: "tier notin (front) -db" }, "web-b"],
+    [{ filter: "-app=web" }, "db"],
     [{ health: "failed" }, "web-b"],
   ])("%j gives %s", (selection, names) => {
     expect(
@@ -45,8 +50,25 @@ describe("selectRows", () => {
     ).toBe(names);
   });
 
+  it("rejects a malformed selector", () => {
+    expect(() => select({ filter: "app in (web" })).toThrow("is not a label selector");
+  });
+
+  it.each([
+    ["Capacity", ["500m", "2", "900Mi", "1G", "1Gi", "10Gi", "<none>"]],
+    ["Duration", ["9s", "100s", "2m5s", "3h", "2d4h"]],
+  ])("sorts the column %s by value", (name, values) => {
+    const unsorted = values.map((value) => row(value)).reverse();
+    const sorted = selectRows(unsorted, [{ name, isWide: false, isAge: false }], {
+      filter: "",
+      health: "",
+      sort: name,
+    });
+    expect(sorted.rows.map(({ cells }) => cells[0])).toEqual(values);
+  });
+
   it("counts the states of the rows that match the words, whichever state is chosen", () => {
-    expect(select({ filter: "web", health: "ok" }).counts).toEqual({ ok: 1, failed: 1 });
+    expect(select({ filter: "web-", health: "ok" }).counts).toEqual({ ok: 1, failed: 1 });
   });
 });
 

@@ -1,9 +1,11 @@
 // Lets any page start an action, and reports its outcome with an offer to undo it.
 import { createContext, type ReactNode, use, useState } from "react";
-import type { ActionRequest, Outcome } from "../../src/actions/actions.ts";
+import type { ActionRequest } from "../../src/actions/actions.ts";
+import type { Outcome } from "../../src/actions/outcome.ts";
 import { Icon } from "../components/icon.tsx";
 import { useTravel } from "../shell/place.tsx";
 import { ActionDialog } from "./action-dialog.tsx";
+import { OutcomeText } from "./outcome-text.tsx";
 
 type StartAction = (request: ActionRequest, onDone?: () => void) => void;
 
@@ -22,26 +24,23 @@ export function ActionProvider({ children }: { readonly children: ReactNode }): 
     setOpen({ request, onDone });
   });
   const finish = (result: Outcome): void => {
-    setOpen(undefined);
+    // An action that was stopped by closing its dialog may end when the next one is open.
+    setOpen((latest) => (latest === open ? undefined : latest));
     setOutcome(result);
+    if (result.state !== "done") return;
     travel(undefined);
     open?.onDone?.();
   };
   return (
     <ActionContext value={start}>
       {children}
-      {open && <ActionDialog request={open.request} onDone={finish} onClose={() => setOpen(undefined)} />}
+      {open && <ActionDialog request={open.request} onOutcome={finish} onClose={() => setOpen(undefined)} />}
       <div role="status">
         {outcome && (
           <div className="toast">
-            <Icon name={outcome.notes.length === 0 ? "ok" : "failed"} />
-            <div>
-              {summaryOf(outcome)}
-              {outcome.notes.map((note) => (
-                <p key={note}>{note}</p>
-              ))}
-            </div>
-            {outcome.revision !== undefined && <UndoButton revision={outcome.revision} />}
+            <Icon name={outcome.state === "done" && outcome.notes.length === 0 ? "ok" : "failed"} />
+            <OutcomeText outcome={outcome} />
+            {outcome.revision !== undefined && <UndoButton request={{ name: "undo", revision: outcome.revision }} />}
             <button type="button" className="quiet" aria-label="Dismiss" onClick={() => setOutcome(undefined)}>
               <Icon name="close" />
             </button>
@@ -52,22 +51,16 @@ export function ActionProvider({ children }: { readonly children: ReactNode }): 
   );
 }
 
-/** A note says what is not as intended, so an outcome with notes is never called done. */
-function summaryOf({ revision, notes }: Outcome): string {
-  if (revision === undefined) return notes.length === 0 ? "Nothing had to change." : "Nothing was changed.";
-  return notes.length === 0 ? `Done, as revision ${revision}.` : `Applied as revision ${revision}, but:`;
-}
-
 export function UndoButton({
-  revision,
+  request,
   isPrimary,
 }: {
-  readonly revision: number;
+  readonly request: ActionRequest;
   readonly isPrimary?: boolean;
 }): ReactNode {
   const start = useAction();
   return (
-    <button type="button" className={isPrimary ? "primary" : ""} onClick={() => start({ name: "undo", revision })}>
+    <button type="button" className={isPrimary ? "primary" : ""} onClick={() => start(request)}>
       <Icon name="undo" /> Undo
     </button>
   );

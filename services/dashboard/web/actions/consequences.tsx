@@ -2,15 +2,15 @@
 import type { ReactNode } from "react";
 import type { Report } from "@keelson/plan/report";
 import { type Section, sectionsOf, verdictText } from "@keelson/plan/sections";
-import type { ActionRequest } from "../../src/actions/actions.ts";
+import type { Order } from "../../src/actions/actions.ts";
 import { ObjectLink } from "../components/labels.tsx";
 import { Notice } from "../components/states.tsx";
 import { useOperation } from "../connection/use-operation.ts";
 
 const rowsMax = 20;
 
-export function Consequences({ request }: { readonly request: ActionRequest }): ReactNode {
-  const { result, failure, isStale } = useOperation("consequences", request);
+export function Consequences({ request, previewId }: Pick<Order, "request" | "previewId">): ReactNode {
+  const { result, failure, isStale } = useOperation("consequences", { request, previewId });
   return (
     <section className="consequences" aria-label="Consequences">
       <h3>What will happen</h3>

@@ -32,7 +32,7 @@ export function ProblemList({ diagnosis: { problems, moreProblems } }: { readonl
 }
 
 function ProblemCard({ problem }: { readonly problem: Problem }): ReactNode {
-  const { title, severity, isInferred, owner, alike, sinceMs, history, mayUndo } = problem;
+  const { title, severity, isInferred, owner, alike, sinceMs, history, remedy } = problem;
   const travel = useTravel();
   return (
     <li className="card problem">
@@ -62,9 +62,7 @@ function ProblemCard({ problem }: { readonly problem: Problem }): ReactNode {
               <Icon name="clock" /> View before
             </button>
           )}
-          {index === 0 && mayUndo && (
-            <UndoButton revision={attribution.change.revision} isPrimary={history?.change !== undefined} />
-          )}
+          {index === 0 && remedy && <UndoButton request={remedy} isPrimary={history?.change !== undefined} />}
         </div>
       ))}
     </li>

@@ -56,7 +56,7 @@ const failureTitles: Readonly<Partial<Record<FailureReason | number, readonly [I
   "cluster-down": ["offline", "Not known"],
   "recorder-down": ["offline", "Not known"],
   "no-history": ["clock", "This cluster keeps no history"],
-  "not-saved": ["search", "Not saved"],
+  "not-saved": ["search", "Not available here"],
   403: ["lock", "You do not have permission to see this"],
   404: ["search", "Not found"],
   410: ["clock", "The history does not go back that far"],
@@ -68,6 +68,22 @@ function Failed({ failure }: { readonly failure: Failure }): ReactNode {
     <Statement icon={icon} title={title}>
       {capitalized(failure.message)}
     </Statement>
+  );
+}
+
+/** For a part of a page that is left out when it is empty, so that a failure does not pass for that. */
+export function NotKnown({
+  what,
+  failure,
+}: {
+  readonly what: string;
+  readonly failure: Failure | undefined;
+}): ReactNode {
+  if (useIsOutdated() || failure === undefined) return null;
+  return (
+    <Notice tone="pending">
+      {what} are not known: {failure.message}
+    </Notice>
   );
 }
 

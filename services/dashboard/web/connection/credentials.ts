@@ -7,7 +7,12 @@ export const signInMethod = document.documentElement.dataset["signIn"] as SignIn
 /** A personal key lasts, so that a bookmark works. A user's token ends with the tab. */
 export const storage = signInMethod === "key" ? localStorage : sessionStorage;
 
-type PendingSignIn = { readonly state: string; readonly verifier: string; readonly returnTo: string };
+type PendingSignIn = {
+  readonly state: string;
+  readonly verifier: string;
+  readonly returnTo: string;
+  readonly asksConsent: boolean;
+};
 
 /** Changes whenever the user signs out. A tab that was asleep then finds that its tokens are from before. */
 const signOutKey = "signed-out";
@@ -55,19 +60,27 @@ export async function completeSignIn(): Promise<void> {
   if (pending === undefined || pending.state !== answer.get("state"))
     throw new Error("this sign-in was not started in this tab");
   if (answer.has("error")) throw new Error(answer.get("error_description") ?? answer.get("error") ?? "");
-  storeTokens(await post("code", { code: answer.get("code"), verifier: pending.verifier }));
+  const tokens = await post("code", { code: answer.get("code"), verifier: pending.verifier });
+  storeTokens(tokens);
+  if (tokens.needsConsent && !pending.asksConsent) await startOidcSignIn({ asksConsent: true });
 }
 
 async function redeemKey(key: string): Promise<void> {
   storeTokens(await post("key", { key }));
 }
 
-export async function startOidcSignIn(): Promise<void> {
+export async function startOidcSignIn({ asksConsent = false } = {}): Promise<void> {
   const random = (): string => base64Url(crypto.getRandomValues(new Uint8Array(32)));
-  const pending: PendingSignIn = { state: random(), verifier: random(), returnTo: location.pathname + location.search };
+  const pending: PendingSignIn = {
+    state: random(),
+    verifier: random(),
+    returnTo: location.pathname + location.search,
+    asksConsent,
+  };
   const digest = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(pending.verifier));
   const { url } = await post<{ url: string }>("start", {
     state: pending.state,
+    asksConsent,
     challenge: base64Url(new Uint8Array(digest)),
   });
   sessionStorage.setItem("sign-in", JSON.stringify(pending));

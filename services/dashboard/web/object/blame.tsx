@@ -17,7 +17,7 @@ export function Blame({ target }: { readonly target: Target }): ReactNode {
         <Checkbox label="Include status" value={status !== ""} onChange={(isOn) => setStatus(isOn ? "true" : "")} />
       </div>
       <Loaded from={blame}>
-        {({ lines, changes }) => {
+        {({ lines, changes, hasBlame }) => {
           const byRevision = new Map(changes.map((change) => [change.revision, change]));
           return (
             <div className="card blame" role="group" aria-label="YAML" tabIndex={0}>
@@ -26,7 +26,13 @@ export function Blame({ target }: { readonly target: Target }): ReactNode {
                 const isFirst = index === 0 || lines[index - 1]?.revision !== revision;
                 const [, key = "", value = text] = /^(\s*(?:- )?[^\s:]+:)((?: .*)?)$/.exec(text) ?? [];
                 return (
-                  <div key={index} className="blame-line" data-first={isFirst} data-changed={change?.type === "update"}>
+                  <div
+                    key={index}
+                    className="blame-line"
+                    data-first={isFirst}
+                    data-blamed={hasBlame}
+                    data-changed={change?.type === "update"}
+                  >
                     <span
                       className="blame-author"
                       title={change && [change.did, change.because].filter(Boolean).join(": ")}
@@ -39,7 +45,7 @@ export function Blame({ target }: { readonly target: Target }): ReactNode {
                           <Age ms={change.atMs} />
                         </>
                       )}
-                      {isFirst && !change && "older than the history"}
+                      {isFirst && !change && hasBlame && "older than the history"}
                     </span>
                     <code>
                       <span className="yaml-key">{key}</span>

@@ -1,7 +1,7 @@
 // The page of one object of any kind: its heading, its actions and its tabs.
-import { lazy, type ReactNode, Suspense } from "react";
+import { lazy, type ReactNode, Suspense, use } from "react";
 import type { Target } from "../../src/cluster/kinds.ts";
-import type { ActionName, Summary } from "../../src/views/object.ts";
+import type { ActionName, Gone, Summary } from "../../src/views/object.ts";
 import { useAction } from "../actions/action-provider.tsx";
 import { ChangeSentence, RevisionLink } from "../components/change.tsx";
 import { Page } from "../components/controls.tsx";
@@ -12,8 +12,9 @@ import { capitalized } from "../format.ts";
 import { ChangeFeed } from "../pages/changes.tsx";
 import { Logs } from "../pages/logs.tsx";
 import { Timeline } from "../pages/timeline.tsx";
-import { Link, listPath, objectPath, useGoTo, useScope } from "../shell/place.tsx";
+import { Link, listPath, objectPath, SessionContext, useGoTo, useScope } from "../shell/place.tsx";
 import { Blame } from "./blame.tsx";
+import { useDraftSlot } from "./drafts.ts";
 import { Causes, Relatives } from "./relations.tsx";
 import { SummaryTab } from "./summary.tsx";
 
@@ -27,13 +28,19 @@ export function ObjectPage({ target, tab }: Props): ReactNode {
   const object = useOperation("object", { at: useScope().at, target });
   const [start, goTo] = [useAction(), useGoTo()];
   const summary = object.result;
+  const hasDraft = useDraftSlot(target).read() !== undefined;
+  const hasHistory = use(SessionContext)?.hasHistory === true;
   const act = (name: ActionName): void => {
     if (name === "edit") goTo(objectPath(target, "edit"));
-    else start(name === "scale" ? { name, target, replicas: summary?.replicas ?? 0 } : { name, target });
+    else if (name === "scale") start({ name, target, replicas: summary?.replicas });
+    else if (name === "restart") start({ name, target, time: new Date().toISOString() });
+    else start({ name, target });
   };
   const note = summary && (
     <>
-      {summary.state.health !== "none" && <Badge health={summary.state.health}>{summary.state.label}</Badge>}
+      {summary.state.health !== "none" && !object.failure && (
+        <Badge health={summary.state.health}>{summary.state.label}</Badge>
+      )}
       <span>
         <Link to={listPath(target.resource)}>{summary.kind}</Link>
         {target.namespace && ` in ${target.namespace}`}, created <Age ms={summary.createdMs} suffix=" ago" />
@@ -50,14 +57,15 @@ export function ObjectPage({ target, tab }: Props): ReactNode {
       <Loaded from={object}>
         {(loaded) => (
           <>
-            {loaded.deletion && (
-              <Notice tone="none">
-                This is its last version. <ChangeSentence change={loaded.deletion} />{" "}
-                <Age ms={loaded.deletion.atMs} suffix=" ago" /> <RevisionLink revision={loaded.deletion.revision} />
+            {loaded.gone && <GoneNotice gone={loaded.gone} />}
+            {hasDraft && tab !== "edit" && (
+              <Notice tone="pending">
+                You have changes to it that are not applied.{" "}
+                <Link to={objectPath(target, "edit")}>Continue editing</Link>
               </Notice>
             )}
             <nav className="tabs" aria-label="Views of the object">
-              {tabsOf(target, loaded).map(([id, title]) => (
+              {tabsOf(target, loaded, hasHistory).map(([id, title]) => (
                 <Link
                   key={id}
                   to={objectPath(target, id)}
@@ -68,7 +76,11 @@ export function ObjectPage({ target, tab }: Props): ReactNode {
               ))}
             </nav>
             <Suspense fallback={<Placeholder />}>
-              <Tab target={target} tab={tab} summary={loaded} />
+              {tab === "edit" && (hasDraft || loaded.actions.includes("edit")) ? (
+                <Editor target={target} />
+              ) : (
+                <Tab target={target} tab={tab} summary={loaded} />
+              )}
             </Suspense>
           </>
         )}
@@ -77,17 +89,37 @@ export function ObjectPage({ target, tab }: Props): ReactNode {
   );
 }
 
-function tabsOf({ resource }: Target, { containers, mayExec }: Summary): readonly (readonly [string, string])[] {
+function GoneNotice({ gone: { deletion, isLastVersion } }: { readonly gone: Gone }): ReactNode {
+  return (
+    <Notice tone="none">
+      {isLastVersion
+        ? "This is its last version."
+        : "This is the last version that was seen. It was deleted while the recording did not follow, and may have changed before."}{" "}
+      {deletion && (
+        <>
+          <ChangeSentence change={deletion} /> <Age ms={deletion.atMs} suffix=" ago" />{" "}
+          <RevisionLink revision={deletion.revision} />
+        </>
+      )}
+    </Notice>
+  );
+}
+
+function tabsOf(
+  { resource }: Target,
+  { containers, mayExec }: Summary,
+  hasHistory: boolean,
+): readonly (readonly [string, string])[] {
   const hasPods = containers.length > 0;
   const all = [
     ["", "Summary", true],
-    ["yaml", "YAML and blame", true],
-    ["versions", "Versions", true],
-    ["causes", "Causes", true],
+    ["yaml", hasHistory ? "YAML and blame" : "YAML", true],
+    ["versions", "Versions", hasHistory],
+    ["causes", "Causes", hasHistory],
     ["relatives", "Relatives", true],
-    ["timeline", "Timeline", true],
+    ["timeline", "Timeline", hasHistory],
     ["logs", "Logs", hasPods],
-    ["charts", "Charts", hasPods || resource === "nodes"],
+    ["charts", "Charts", hasHistory && (hasPods || resource === "nodes")],
     ["terminal", "Terminal", mayExec],
   ] as const;
   return all.filter(([, , isShown]) => isShown).map(([id, title]) => [id, title]);
@@ -97,9 +129,8 @@ function Tab({ target, tab, summary }: Props & { readonly summary: Summary }): R
   const containers = summary.containers.map(({ name }) => name);
   switch (tab) {
     case "yaml":
-      return <Blame target={target} />;
     case "edit":
-      return summary.actions.includes("edit") ? <Editor target={target} /> : <Blame target={target} />;
+      return <Blame target={target} />;
     case "versions":
       return <ChangeFeed target={target} />;
     case "causes":
@@ -114,7 +145,7 @@ function Tab({ target, tab, summary }: Props & { readonly summary: Summary }): R
       return <Charts target={target} />;
     case "terminal":
       return summary.mayExec ? (
-        <Terminal target={target} containers={containers} />
+        <Terminal target={target} containers={containers} defaultContainer={summary.defaultContainer} />
       ) : (
         <Empty icon="lock" title="A terminal needs a running pod, in the present, and permission to exec" />
       );

@@ -4,7 +4,7 @@ import type { Target } from "../../src/cluster/kinds.ts";
 import type { Relative } from "../../src/views/relatives.ts";
 import { Waterfall } from "../components/change.tsx";
 import { HealthIcon, ObjectLink, Section } from "../components/labels.tsx";
-import { Empty, Loaded } from "../components/states.tsx";
+import { Empty, Loaded, Notice } from "../components/states.tsx";
 import { useOperation } from "../connection/use-operation.ts";
 import { useScope } from "../shell/place.tsx";
 
@@ -43,12 +43,15 @@ export function Relatives({ target }: { readonly target: Target }): ReactNode {
   );
   return (
     <Loaded from={useOperation("relatives", { at: useScope().at, target })}>
-      {({ tree, linked, isTruncated }) => (
+      {({ tree, linked, isTruncated, forbidden }) => (
         <>
+          {forbidden.length > 0 && (
+            <Notice tone="pending">You may not list {forbidden.join(", ")}, so those are missing.</Notice>
+          )}
           <div className="columns">
             <Section title="Owners and dependents">{list(tree)}</Section>
             <Section title={target.resource === "nodes" ? "Pods" : "Uses"}>
-              {linked.length === 0 ? <p className="muted">Nothing</p> : list(linked)}
+              {linked.length === 0 ? <Empty icon="search" title="None found" /> : list(linked)}
             </Section>
           </div>
           {isTruncated && <p className="muted">Only the first ones are listed.</p>}

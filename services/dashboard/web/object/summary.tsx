@@ -4,7 +4,7 @@ import type { Target } from "../../src/cluster/kinds.ts";
 import type { Summary } from "../../src/views/object.ts";
 import { Age, Badge, Facts, Section, SimpleTable } from "../components/labels.tsx";
 import { ProblemList } from "../components/problems.tsx";
-import { Notice } from "../components/states.tsx";
+import { Notice, NotKnown } from "../components/states.tsx";
 import { useOperation } from "../connection/use-operation.ts";
 import { capitalized } from "../format.ts";
 import { useScope } from "../shell/place.tsx";
@@ -12,13 +12,15 @@ import { DetailSection } from "./details.tsx";
 
 export function SummaryTab({ target, summary }: { readonly target: Target; readonly summary: Summary }): ReactNode {
   const parameters = { at: useScope().at, target };
-  const question = summary.deletion === undefined ? { ...parameters, namespace: target.namespace } : undefined;
-  const diagnosis = useOperation("problems", question).result?.diagnosis;
-  const events = useOperation("events", parameters).result ?? [];
+  const question = summary.gone === undefined ? { ...parameters, namespace: target.namespace } : undefined;
+  const { result: overview, failure: problemsFailure } = useOperation("problems", question);
+  const diagnosis = overview?.diagnosis;
+  const { result: events = [], failure: eventsFailure } = useOperation("events", parameters);
   const { containers, conditions, details, labels, annotations } = summary;
   const isPod = target.resource === "pods";
   return (
     <>
+      {question && <NotKnown what="Its problems" failure={problemsFailure} />}
       {question && diagnosis && <ProblemList diagnosis={diagnosis} />}
       {question &&
         diagnosis?.states.map((state) => (
@@ -59,6 +61,7 @@ export function SummaryTab({ target, summary }: { readonly target: Target; reado
         .map((detail) => (
           <DetailSection key={detail.title} detail={detail} />
         ))}
+      <NotKnown what="Its Events" failure={eventsFailure} />
       {events.length > 0 && (
         <Section title="Events">
           <SimpleTable

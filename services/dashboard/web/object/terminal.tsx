@@ -17,11 +17,13 @@ document.createElement = (name: string, options?: ElementCreationOptions): HTMLE
 export function Terminal({
   target,
   containers,
+  defaultContainer,
 }: {
   readonly target: Target;
   readonly containers: readonly string[];
+  readonly defaultContainer: string;
 }): ReactNode {
-  const [container, setContainer] = useState(containers[0] ?? "");
+  const [container, setContainer] = useState(defaultContainer);
   const [attempt, setAttempt] = useState(0);
   const [[problem, setProblem], [hasEnded, setEnded]] = [useState(""), useState(false)];
   const parent = useRef<HTMLDivElement>(null);
@@ -83,6 +85,7 @@ export function Terminal({
       </div>
       {problem !== "" && <Notice tone="failed">{capitalized(problem)}</Notice>}
       <div ref={parent} className="shell" />
+      <p className="muted">When you leave this page, the shell and its commands get a hangup signal.</p>
     </>
   );
 }

@@ -44,24 +44,22 @@ export function ChangeFeed({ target, by = "", isAll = false, pageSize = 100, isS
   const [limit, setLimit] = useState(pageSize);
   return (
     <Loaded from={useOperation("changes", { ...useScope(), target, by, isAll, limit })}>
-      {({ entries, hasMore }) =>
+      {({ entries, hasMore, isComplete }) =>
         entries.length === 0 ? (
           <div className="card">
-            <Empty icon="commit" title="No changes">
-              {by === ""
-                ? "Nobody changed anything here within the kept history."
-                : `The kept history has no change by ${by}. Enter the whole user name.`}
+            <Empty icon="commit" title={isComplete ? "No changes" : "No changes found"}>
+              {!isComplete
+                ? "This covers only the latest part of the history, or only what you may read."
+                : by === ""
+                  ? "Nobody changed anything here within the kept history."
+                  : `The kept history has no change by ${by}. Enter the whole user name.`}
             </Empty>
           </div>
         ) : (
           <>
             <ol className="card feed" aria-label="Changes">
               {entries.map((entry) => (
-                <FeedEntry
-                  key={`${entry.changes[0].revision} ${entry.changes[0].object}`}
-                  entry={entry}
-                  target={target}
-                />
+                <FeedEntry key={`${entry.first.revision} ${entry.first.object}`} entry={entry} target={target} />
               ))}
             </ol>
             {hasMore && !isShort && (
@@ -77,7 +75,7 @@ export function ChangeFeed({ target, by = "", isAll = false, pageSize = 100, isS
 }
 
 function FeedEntry({
-  entry: { changes, mayUndo },
+  entry: { first, last, count, isPartial, mayUndo },
   target,
 }: {
   readonly entry: Entry;
@@ -85,7 +83,6 @@ function FeedEntry({
 }): ReactNode {
   const [isOpen, setOpen] = useState(false);
   const start = useAction();
-  const [first] = changes;
   const { revision } = first;
   return (
     <li>
@@ -100,10 +97,15 @@ function FeedEntry({
           <Icon name="chevron" />
         </button>
         <span className="grow ellipsis" title={first.did}>
-          <ChangeSentence change={first} hasNamespace={target === undefined} />
-          {changes.length > 1 && <span className="muted">, and {plural(changes.length - 1, "more change")}</span>}{" "}
+          <ChangeSentence change={first} hasNamespace={target === undefined} />{" "}
           {first.because && <q>{first.because}</q>}
         </span>
+        {count > 1 && (
+          <span className="muted numeric count">
+            {isPartial && "at least "}
+            {plural(count, "change")}
+          </span>
+        )}
         {first.command && <code className="muted optional">{first.command}</code>}
         <RevisionLink revision={revision} />
         <span className="muted numeric age">
@@ -114,10 +116,7 @@ function FeedEntry({
         <div className="feed-detail">
           <Detail revision={revision}>
             {target && mayUndo && first.type !== "delete" && (
-              <button
-                type="button"
-                onClick={() => start({ name: "restore", target, to: changes.at(-1)?.revision ?? revision })}
-              >
+              <button type="button" onClick={() => start({ name: "restore", target, to: last.revision })}>
                 Restore this version
               </button>
             )}
@@ -154,15 +153,15 @@ function Detail({
         <>
           {hasFacts && <ChangeFacts detail={detail} />}
           {detail.change.gitOps && <OriginFacts origin={detail.change.gitOps} />}
-          <Patch lines={detail.patch} />
-          <Relations detail={detail} />
           <div className="tools start">
             <button type="button" onClick={() => travel(revision - 1)}>
               <Icon name="clock" /> View before
             </button>
-            {detail.mayUndo && <UndoButton revision={revision} />}
+            {detail.mayUndo && <UndoButton request={{ name: "undo", revision }} />}
             {children}
           </div>
+          <Patch lines={detail.patch} />
+          <Relations detail={detail} />
         </>
       )}
     </Loaded>
@@ -207,12 +206,25 @@ function Relations({
           {isTruncated && <p className="muted">Later effects are left out.</p>}
         </div>
       )}
-      {sameCommand.length > 0 && (
-        <div className="stack tight">
-          <p className="caption">The same command</p>
-          <Waterfall steps={sameCommand} />
-        </div>
-      )}
+      {sameCommand.length > 0 && <SameCommand changes={sameCommand} />}
     </>
+  );
+}
+
+const sameCommandShown = 10;
+
+/** The history API lists at most 1,000 of them. */
+function SameCommand({ changes }: { readonly changes: ChangeDetail["sameCommand"] }): ReactNode {
+  const [isWhole, setWhole] = useState(changes.length <= sameCommandShown);
+  return (
+    <div className="stack tight">
+      <p className="caption">The same command</p>
+      <Waterfall steps={isWhole ? changes : changes.slice(0, sameCommandShown)} />
+      {!isWhole && (
+        <button type="button" className="more" onClick={() => setWhole(true)}>
+          Show more of them
+        </button>
+      )}
+    </div>
   );
 }

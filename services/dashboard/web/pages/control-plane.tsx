@@ -4,7 +4,7 @@ import type { ControlPlane } from "../../src/views/control-plane.ts";
 import { ClusterProblems } from "../components/cluster-problems.tsx";
 import { Page } from "../components/controls.tsx";
 import { Badge, Facts, Section, SimpleTable } from "../components/labels.tsx";
-import { Loaded, Notice } from "../components/states.tsx";
+import { Loaded, Notice, useIsOutdated } from "../components/states.tsx";
 import { useOperation } from "../connection/use-operation.ts";
 import { bytes, capitalized, duration, number, timeOfDay } from "../format.ts";
 import { useScope } from "../shell/place.tsx";
@@ -14,7 +14,9 @@ type Archive = NonNullable<NonNullable<ControlPlane["retention"]>["archive"]>;
 
 export function ControlPlanePage(): ReactNode {
   const { at } = useScope();
-  const clock = useOperation("clock", { at: undefined, namespace: "" }).result;
+  const history = useOperation("clock", { at: undefined, namespace: "" });
+  // What the history and the Leases say is current only with a quorum.
+  const clock = history.failure === undefined ? history.result : undefined;
   const nowMs = clock?.nowMs ?? Date.now();
   return (
     <Page title="Control plane">
@@ -39,15 +41,19 @@ export function ControlPlanePage(): ReactNode {
             </ul>
             <div className="columns">
               <Section title="Elected leaders">
-                <SimpleTable
-                  columns={["Component", "Leader", "For", "Changes"]}
-                  rows={leaders.map(({ component, holder, sinceMs, transitions }) => [
-                    component,
-                    holder.replace(/(_\w{8})[\w-]+$/, "$1") || "none",
-                    duration(nowMs - sinceMs),
-                    transitions,
-                  ])}
-                />
+                {history.failure !== undefined || leaders.length === 0 ? (
+                  <p className="muted">Not known</p>
+                ) : (
+                  <SimpleTable
+                    columns={["Component", "Leader", "For", "Changes"]}
+                    rows={leaders.map(({ component, holder, sinceMs, transitions }) => [
+                      component,
+                      holder.replace(/(_\w{8})[\w-]+$/, "$1") || "none",
+                      duration(nowMs - sinceMs),
+                      transitions,
+                    ])}
+                  />
+                )}
               </Section>
               <Section title="API and history">
                 <Facts
@@ -96,6 +102,7 @@ function Quorum({ members }: { readonly members: readonly Member[] }): ReactNode
   const voters = members.filter(({ role }) => role !== "learner");
   const reachable = voters.filter(({ role }) => role !== "unreachable").length;
   const spare = reachable - (Math.floor(voters.length / 2) + 1);
+  if (useIsOutdated()) return <Badge health="pending">Not known</Badge>;
   if (members.length === 0) return <Badge health="failed">No member answers</Badge>;
   if (spare < 0)
     return (

@@ -5,7 +5,7 @@ import type { Health } from "../../src/cluster/health.ts";
 import type { ListPage as Rows, ListRow, Window } from "../../src/views/list.ts";
 import { Checkbox, Page, SearchField } from "../components/controls.tsx";
 import { Age, HealthIcon, healthNames } from "../components/labels.tsx";
-import { Empty, Loaded } from "../components/states.tsx";
+import { Empty, Loaded, Placeholder } from "../components/states.tsx";
 import { useDebounced, useOperation } from "../connection/use-operation.ts";
 import { number } from "../format.ts";
 import { titleOf } from "../shell/navigation.tsx";
@@ -51,12 +51,18 @@ export function ListPage({ resource }: { readonly resource: string }): ReactNode
   return (
     <Page
       title={title}
-      note={list.result && `${count}${loaded < total ? `, ${Math.floor((100 * loaded) / total)} % loaded` : ""}`}
+      note={
+        list.result &&
+        !list.failure &&
+        `${count}${loaded < total ? `, ${Math.floor((100 * loaded) / total)} % loaded` : ""}`
+      }
       tools={tools}
     >
       <Loaded from={list}>
         {(page) =>
-          page.matching > 0 ? (
+          page.matching === 0 && page.loaded < page.total ? (
+            <Placeholder />
+          ) : page.matching > 0 ? (
             <Grid
               resource={resource}
               page={page}
@@ -75,7 +81,7 @@ export function ListPage({ resource }: { readonly resource: string }): ReactNode
                 }
               >
                 {total > 0 &&
-                  "The filter looks at every column and at labels, such as app=web. Put a minus before a word to exclude it."}
+                  "The filter takes words, and label selectors such as app=web,tier!=cache. A minus before a word excludes it."}
               </Empty>
             </div>
           )
@@ -119,10 +125,10 @@ function Grid({ resource, page, hasNamespace, isWide, onWindow }: GridProps): Re
 
   const shown = page.columns.flatMap(({ name, isWide: isExtra }, index) => {
     const isShown = name !== "Name" && name !== "Created At" && (isWide || !isExtra || name === "Node");
-    return isShown && name !== "Age" ? [{ name, text: (row: ListRow): string => row.cells[index] ?? "" }] : [];
+    return isShown && name !== "Age" ? [{ name, index, text: (row: ListRow): string => row.cells[index] ?? "" }] : [];
   });
   const columns = [
-    ...(hasNamespace ? [{ name: "Namespace", text: (row: ListRow): string => row.namespace }] : []),
+    ...(hasNamespace ? [{ name: "Namespace", index: -1, text: (row: ListRow): string => row.namespace }] : []),
     ...shown,
   ];
   // A column only grows, so that scrolling does not move the others back and forth.
@@ -180,7 +186,7 @@ function Grid({ resource, page, hasNamespace, isWide, onWindow }: GridProps): Re
                   {row.name}
                 </Link>
               </span>
-              {columns.map(({ name, text }) => (
+              {columns.map(({ name, index: column, text }) => (
                 <span
                   key={name}
                   role="cell"
@@ -193,7 +199,7 @@ function Grid({ resource, page, hasNamespace, isWide, onWindow }: GridProps): Re
                         : ""
                   }
                 >
-                  {text(row) === "<none>" ? "–" : text(row)}
+                  {row.sinceMs?.[column] ? <Age ms={row.sinceMs[column]} /> : text(row) === "<none>" ? "–" : text(row)}
                 </span>
               ))}
               <span role="cell" className="muted">

@@ -1,20 +1,19 @@
-// Logs of a namespace, a workload or a pod, merged by time. Pods that are gone are included.
+// Logs of a namespace, a workload or a pod, merged by time.
 import { useVirtualizer } from "@tanstack/react-virtual";
-import { type ReactNode, useEffect, useLayoutEffect, useRef, useState } from "react";
+import { type ReactNode, useLayoutEffect, useRef } from "react";
 import type { Target } from "../../src/cluster/kinds.ts";
-import { logLinesMax } from "../../src/limits.ts";
-import type { LogLine } from "../../src/views/logs.ts";
+import { logLinesMax, logPageLines } from "../../src/limits.ts";
+import type { LogBatch, LogLine } from "../../src/views/logs.ts";
 import { Page, SearchField, Select } from "../components/controls.tsx";
 import { Empty, Loaded } from "../components/states.tsx";
-import { connection, type ParametersOf } from "../connection/connection.ts";
-import { type Loading, useDebounced } from "../connection/use-operation.ts";
+import { useDebounced, useOperation } from "../connection/use-operation.ts";
 import { plural, timeOfDay } from "../format.ts";
 import { Link, objectPath, useParameter, useScope } from "../shell/place.tsx";
 
 export function LogsPage(): ReactNode {
   const { namespace } = useScope();
   return (
-    <Page title="Logs" note={namespace && `All pods of ${namespace}, including deleted ones`}>
+    <Page title="Logs" note={namespace && `The pods of ${namespace}`}>
       {namespace === "" ? (
         <div className="card">
           <Empty icon="logs" title="Choose a namespace">
@@ -38,13 +37,28 @@ export function Logs({
   const scope = useScope();
   const [[search, setSearch], [container, setContainer]] = [useParameter("search"), useParameter("container")];
   const settled = useDebounced(search, 300);
-  const logs = useLogs({ ...scope, target, container, search: settled });
+  const [before, setBefore] = useParameter("before");
+  const logs = useOperation("logs", { ...scope, target, container, search: settled, before }, appended);
+  const { lines: shown = [], source } = logs.result ?? {};
+  const oldest = shown.length < logPageLines ? undefined : shown.find(({ time }) => time !== "")?.time;
+  const isFollowing = scope.at === undefined && before === "" && logs.failure === undefined;
   return (
     <>
       <div className="tools">
         <span className="muted grow">
-          {logs.result && `${plural(logs.result.length, "line")}${scope.at === undefined ? ", following" : ""}`}
+          {logs.result && `${plural(shown.length, "line")}${isFollowing ? ", following" : ""}`}
+          {source === "kubelets" && ", without those of deleted pods"}
         </span>
+        {oldest !== undefined && (
+          <button type="button" disabled={logs.isStale} onClick={() => setBefore(oldest, { isNewEntry: true })}>
+            Earlier lines
+          </button>
+        )}
+        {before !== "" && (
+          <button type="button" onClick={() => setBefore("", { isNewEntry: true })}>
+            Latest lines
+          </button>
+        )}
         {containers.length > 1 && (
           <Select
             label="Container"
@@ -56,17 +70,19 @@ export function Logs({
         <SearchField label="Search the logs" value={search} onChange={setSearch} />
       </div>
       <Loaded from={logs}>
-        {(lines) =>
+        {({ lines }) =>
           lines.length === 0 ? (
             <div className="card">
               <Empty icon="logs" title={settled === "" ? "No log lines" : "No line matches"} />
             </div>
           ) : (
             <Lines
+              key={before}
               lines={lines}
               search={settled}
               namespace={target?.namespace ?? scope.namespace}
               hasPods={target?.resource !== "pods"}
+              hasContainers={container === "" && (containers.length > 1 || hasSharedPod(lines))}
             />
           )
         }
@@ -75,28 +91,14 @@ export function Logs({
   );
 }
 
-function useLogs(parameters: ParametersOf<"logs">): Loading<readonly LogLine[]> {
-  const key = JSON.stringify(parameters);
-  const [state, setState] = useState<Omit<Loading<readonly LogLine[]>, "isStale"> & { readonly key: string }>({
-    key,
-    result: undefined,
-    failure: undefined,
-  });
-  useEffect(
-    () =>
-      connection.start("logs", JSON.parse(key) as typeof parameters, {
-        onResult: ({ lines, isFirst }) =>
-          setState(({ result = [] }) => ({
-            key,
-            failure: undefined,
-            result: isFirst ? lines : [...result, ...lines].slice(-logLinesMax),
-          })),
-        onFailure: (failure) =>
-          setState((last) => ({ key, failure, result: last.key === key ? last.result : undefined })),
-      }).cancel,
-    [key],
-  );
-  return { ...state, isStale: state.key !== key };
+function appended(earlier: LogBatch, next: LogBatch): LogBatch {
+  return next.isFirst ? next : { ...next, lines: [...earlier.lines, ...next.lines].slice(-logLinesMax) };
+}
+
+/** Whether one pod has lines of several containers. */
+function hasSharedPod(lines: readonly LogLine[]): boolean {
+  const containerOf = new Map(lines.map(({ pod, container }) => [pod, container]));
+  return lines.some(({ pod, container }) => containerOf.get(pod) !== container);
 }
 
 type LinesProps = {
@@ -104,9 +106,10 @@ type LinesProps = {
   readonly search: string;
   readonly namespace: string;
   readonly hasPods: boolean;
+  readonly hasContainers: boolean;
 };
 
-function Lines({ lines, search, namespace, hasPods }: LinesProps): ReactNode {
+function Lines({ lines, search, namespace, hasPods, hasContainers }: LinesProps): ReactNode {
   const scroller = useRef<HTMLDivElement>(null);
   const isAtEnd = useRef(true);
   const virtual = useVirtualizer({
@@ -121,6 +124,7 @@ function Lines({ lines, search, namespace, hasPods }: LinesProps): ReactNode {
   }, [lines, height]);
   const pods = [...new Set(lines.map(({ pod }) => pod))];
   const podWidth = Math.max(...pods.map(({ length }) => length));
+  const containerWidth = Math.max(...lines.map(({ container }) => container.length));
   return (
     <div
       ref={scroller}
@@ -155,6 +159,7 @@ function Lines({ lines, search, namespace, hasPods }: LinesProps): ReactNode {
                   {pod.padEnd(podWidth)}
                 </Link>
               )}
+              {hasContainers && <span className="muted log-container">{container.padEnd(containerWidth)}</span>}
               <span className="log-text">{highlighted(text, search)}</span>
             </div>
           );
@@ -164,10 +169,7 @@ function Lines({ lines, search, namespace, hasPods }: LinesProps): ReactNode {
   );
 }
 
-const colorCodes = new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, "g");
-
-function highlighted(line: string, search: string): ReactNode {
-  const text = line.replaceAll(colorCodes, "");
+function highlighted(text: string, search: string): ReactNode {
   if (search === "") return text;
   const pattern = new RegExp(`(${search.replaceAll(/[\\.+*?()|[\]{}^$]/g, "\\$&")})`, "i");
   return text.split(pattern).map((part, index) => (index % 2 === 1 ? <mark key={index}>{part}</mark> : part));

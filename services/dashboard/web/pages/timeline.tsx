@@ -9,7 +9,7 @@ import { healthNames, ObjectLink } from "../components/labels.tsx";
 import { Empty, Loaded, Notice } from "../components/states.tsx";
 import { useOperation } from "../connection/use-operation.ts";
 import { preciseDuration, timeOfDay } from "../format.ts";
-import { useParameter, useScope, useTravel, ViewedTimeContext } from "../shell/place.tsx";
+import { useGoTo, useParameter, useScope, useTravel, ViewedTimeContext } from "../shell/place.tsx";
 import { useKeys } from "../shell/use-keys.ts";
 
 type Range = { readonly fromMs: number; readonly toMs: number };
@@ -31,7 +31,10 @@ const tickSteps = [
 
 export function TimelinePage(): ReactNode {
   return (
-    <Page title="Timeline" note="Click a bar to go to that moment. Zoom with + and −, or Ctrl and the wheel.">
+    <Page
+      title="Timeline"
+      note="A bar leads to its moment, and a mark to its change. Zoom with + and −, or Ctrl and the wheel."
+    >
       <Timeline />
     </Page>
   );
@@ -73,7 +76,7 @@ export function Timeline({ target }: { readonly target?: Target }): ReactNode {
         {(data) =>
           data.lanes.length === 0 ? (
             <div className="card">
-              <Empty icon="timeline" title="No workloads in this range" />
+              <Empty icon="timeline" title="No workloads found in this range" />
             </div>
           ) : (
             <>
@@ -178,7 +181,7 @@ function LaneRow({
   readonly range: Range;
   readonly top: number;
 }): ReactNode {
-  const travel = useTravel();
+  const [travel, goTo] = [useTravel(), useGoTo()];
   const isDeleted = segments.at(-1)?.state === undefined;
   return (
     <div
@@ -222,7 +225,7 @@ function LaneRow({
               className={`mark mark-${type}`}
               title={`${timeOfDay(atMs, { isPrecise: true })} ${label}`}
               style={{ left: percent(range, atMs) }}
-              onClick={() => travel(revision)}
+              onClick={() => (type === "change" ? goTo(`/changes/${revision}`) : travel(revision))}
             />
           ))}
       </div>

@@ -10,8 +10,10 @@ import { listPath, objectPath, SessionContext, useGoTo, useNamespace, useScope, 
 
 type Choice = { readonly label: string; readonly hint: string; readonly choose: () => unknown };
 
-const searchedKinds = ["deployments.apps", "statefulsets.apps", "services", "pods", "nodes"];
-const objectsPerKind = 4;
+/** `names` are those by which it is found exactly. */
+type Named = Choice & { readonly names: readonly string[] };
+
+const namespacesShownMax = 20;
 
 export function Palette({ onClose }: { readonly onClose: () => void }): ReactNode {
   const { kinds = [], namespaces = [] } = use(SessionContext) ?? {};
@@ -19,13 +21,9 @@ export function Palette({ onClose }: { readonly onClose: () => void }): ReactNod
   const [[input, setInput], [problem, setProblem]] = [useState(""), useState("")];
   const search = input.trim().toLowerCase();
   const settled = useDebounced(search, 150);
-  const matching = (choices: readonly Choice[]): readonly Choice[] => {
-    const rank = ({ label, hint }: Choice): number =>
-      hint.split(/[ ,]+/).includes(search) ? 0 : label.toLowerCase().startsWith(search) ? 1 : 2;
-    return choices
-      .filter(({ label, hint }) => `${label} ${hint}`.toLowerCase().includes(search))
-      .sort((a, b) => rank(a) - rank(b));
-  };
+  const scope = useScope();
+  const found = useOperation("search", settled.length > 1 ? { ...scope, text: settled } : undefined);
+  const isSearching = search.length > 1 && (settled !== search || found.isStale);
   const run = (choose: Choice["choose"]): void =>
     void Promise.resolve(choose()).then(onClose, (error: Error) => setProblem(error.message));
   const when = input.trim().replace(/^@/, "");
@@ -34,24 +32,43 @@ export function Palette({ onClose }: { readonly onClose: () => void }): ReactNod
     hint: "revision, time, time ago or tag",
     choose: () => connection.call("revisionAt", { when: withLocalZone(when) }).then(travel),
   };
-  const groups: Readonly<Record<string, readonly Choice[]>> = {
-    Time: /^(?:#?\d|@.)/.test(search) ? [moment] : [],
-    Pages: matching(pages.map(({ path, title }) => ({ label: title, hint: "", choose: () => goTo(path) }))),
-    Kinds: matching(
-      kinds.map((kind) => ({
-        label: titleOf(kind),
-        hint: [...kind.shortNames, kind.group].filter(Boolean).join(", "),
-        choose: () => goTo(listPath(kind.id)),
-      })),
-    ),
-    Namespaces: matching(namespaces.map((name) => ({ label: name, hint: "", choose: () => setNamespace(name) }))).slice(
-      0,
-      20,
-    ),
+  const named: Readonly<Record<string, readonly Named[]>> = {
+    Pages: pages.map(({ path, title }) => ({ label: title, hint: "", names: [title], choose: () => goTo(path) })),
+    Kinds: kinds.map((kind) => ({
+      label: titleOf(kind),
+      hint: [...kind.shortNames, kind.group].filter(Boolean).join(", "),
+      names: [kind.resource, kind.kind, ...kind.shortNames],
+      choose: () => goTo(listPath(kind.id)),
+    })),
+    Objects: (isSearching || search.length < 2 ? [] : (found.result?.objects ?? [])).map((target) => ({
+      label: target.name,
+      hint: [kinds.find(({ id }) => id === target.resource)?.kind, target.namespace].filter(Boolean).join(" in "),
+      names: [target.name],
+      choose: () => goTo(objectPath(target)),
+    })),
+    Namespaces: namespaces
+      .filter((name) => name.includes(search))
+      .sort((a, b) => a.length - b.length)
+      .slice(0, namespacesShownMax)
+      .map((name) => ({ label: name, hint: "Namespace", names: [name], choose: () => setNamespace(name) })),
   };
+  const groups = [
+    ["Time", /^(?:#?\d|@.)/.test(search) ? [moment] : []] as const,
+    ...ranked(named, search, isSearching),
+  ];
+  const [firstHeading, [firstChoice] = []] = groups.find(([, choices]) => choices.length > 0) ?? [];
+  // The best match stays selected as results arrive, until the user moves away from it.
+  const best = firstChoice === undefined ? "" : valueOf(firstHeading ?? "", firstChoice);
+  const [selection, setSelection] = useState({ best, value: best });
   return (
     <Dialog title="Go to" className="palette" isTitleHidden onClose={onClose}>
-      <Command label="Go to" shouldFilter={false} loop>
+      <Command
+        label="Go to"
+        shouldFilter={false}
+        loop
+        value={selection.best === best ? selection.value : best}
+        onValueChange={(value) => setSelection({ best, value })}
+      >
         <Command.Input
           value={input}
           onValueChange={setInput}
@@ -59,12 +76,16 @@ export function Palette({ onClose }: { readonly onClose: () => void }): ReactNod
         />
         {problem !== "" && <p role="alert">{problem}</p>}
         <Command.List>
-          <Command.Empty>Nothing matches.</Command.Empty>
-          {Object.entries(groups).map(([heading, choices]) => (
+          <Command.Empty>
+            {isSearching
+              ? "Searching…"
+              : found.result?.isComplete === false || found.failure
+                ? "Nothing matches among what could be listed."
+                : "Nothing matches."}
+          </Command.Empty>
+          {groups.map(([heading, choices]) => (
             <Choices key={heading} heading={heading} choices={choices} run={run} />
           ))}
-          {settled.length > 1 &&
-            searchedKinds.map((id) => <FoundObjects key={id} resource={id} search={settled} run={run} />)}
         </Command.List>
       </Command>
     </Dialog>
@@ -82,7 +103,7 @@ function Choices({
   return (
     <Command.Group heading={heading}>
       {choices.map(({ label, hint, choose }) => (
-        <Command.Item key={`${label} ${hint}`} value={`${heading} ${label} ${hint}`} onSelect={() => run(choose)}>
+        <Command.Item key={`${label} ${hint}`} value={valueOf(heading, { label, hint })} onSelect={() => run(choose)}>
           {label} <span className="muted">{hint}</span>
         </Command.Item>
       ))}
@@ -90,18 +111,31 @@ function Choices({
   );
 }
 
-function FoundObjects({ resource, search, run }: Runner & Record<"resource" | "search", string>): ReactNode {
-  const goTo = useGoTo();
-  const { result } = useOperation("list", { ...useScope(), resource, filter: search, health: "", sort: "" });
-  const choices = (result?.rows ?? [])
-    .filter(({ name }) => name.includes(search))
-    .slice(0, objectsPerKind)
-    .map(({ namespace, name }) => ({
-      label: name,
-      hint: namespace,
-      choose: () => goTo(objectPath({ resource, namespace, name })),
-    }));
-  return <Choices heading={resource.split(".")[0] ?? ""} choices={choices} run={run} />;
+function valueOf(heading: string, { label, hint }: Omit<Choice, "choose">): string {
+  return `${heading} ${label} ${hint}`.trim();
+}
+
+/**
+ * Exact names come first, then the beginnings of names, then the rest. The rest waits for the objects, so that Enter
+ * does not take a kind that merely contains the name of one.
+ */
+function ranked(
+  groups: Readonly<Record<string, readonly Named[]>>,
+  search: string,
+  isSearching: boolean,
+): readonly (readonly [string, readonly Choice[]])[] {
+  const rankOf = ({ label, hint, names }: Named): "exact" | "beginning" | "inner" | "none" => {
+    if (names.some((name) => name.toLowerCase() === search)) return "exact";
+    if (label.toLowerCase().startsWith(search)) return "beginning";
+    return `${label} ${hint}`.toLowerCase().includes(search) ? "inner" : "none";
+  };
+  const withRank = (rank: string, choices: readonly Named[] = Object.values(groups).flat()): readonly Named[] =>
+    choices.filter((choice) => rankOf(choice) === rank);
+  return [
+    ["Exact matches", withRank("exact")],
+    ...Object.entries(groups).map(([heading, choices]) => [heading, withRank("beginning", choices)] as const),
+    ["Other matches", isSearching ? [] : withRank("inner")],
+  ];
 }
 
 const shortcuts = [

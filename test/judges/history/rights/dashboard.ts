@@ -1,6 +1,7 @@
 // Runs the dashboard's operations in process for one caller, with random parameters.
 import { utf8 } from "@keelson/base";
 import type { HttpClient, HttpClientResponse } from "@keelson/ports";
+import type { Order, Preview } from "../../../../services/dashboard/src/actions/actions.ts";
 import { Api } from "../../../../services/dashboard/src/cluster/api.ts";
 import type { Target } from "../../../../services/dashboard/src/cluster/kinds.ts";
 import { User } from "../../../../services/dashboard/src/cluster/user.ts";
@@ -53,6 +54,7 @@ export const dashboardParameters: {
   change: (some) => ({ ...at(some), revision: some.revision() }),
   timeline: (some) => ({ ...scope(some), spanMs, target: some.maybe(target(some, "deployments")) }),
   list: (some) => ({ ...scope(some), resource: target(some).resource, filter: "", health: "", sort: "" }),
+  search: (some) => ({ ...scope(some), text: "" }),
   object,
   blame: (some) => ({ ...object(some), hasStatus: true }),
   causes: object,
@@ -64,6 +66,7 @@ export const dashboardParameters: {
     target: some.maybe(target(some, "pods"), 0.5),
     container: "",
     search: "",
+    before: "",
   }),
   usage: (some) => ({ ...object(some, "pods"), spanMs }),
   terminal: (some) => ({ target: target(some, "pods"), container: "app" }),
@@ -74,9 +77,10 @@ export const dashboardParameters: {
   preview: action,
   // Only a change that leaves the generator's objects where they are.
   perform: (some) => ({
-    request: { name: "restart", target: target(some, "deployments") },
+    request: { name: "restart", target: target(some, "deployments"), time: "2030-01-01T00:00:00Z" },
+    previewId: "",
+    acceptsLosses: false,
     reason: "",
-    isForced: false,
   }),
 };
 
@@ -94,6 +98,7 @@ export class Dashboard {
     name: OperationName,
     parameters: object,
   ): Promise<{ readonly text: string; readonly isResult: boolean }> {
+    if (name === "perform" && (parameters as Order).previewId === "") return this.#confirm(parameters as Order);
     const stop = new AbortController();
     const first = Promise.withResolvers<{ text: string; isResult: boolean }>();
     const warn = (error: unknown): void => first.resolve({ text: String(error), isResult: false });
@@ -103,6 +108,12 @@ export class Dashboard {
     const context = { user: this.#user, signal: stop.signal, emit, warn, onInput: () => undefined };
     void run(context, parameters).then(() => warn("it ended without a result"), warn);
     return first.promise.finally(() => stop.abort());
+  }
+
+  async #confirm(order: Order): ReturnType<Dashboard["firstOutput"]> {
+    const shown = await this.firstOutput("preview", order.request);
+    if (!shown.isResult) return shown;
+    return this.firstOutput("perform", { ...order, previewId: (JSON.parse(shown.text) as Preview).id });
   }
 
   close(): void {
