@@ -5,8 +5,10 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { ownModulesFlag } from "@keelson/supervisor";
 import type { Page } from "playwright-core";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import { accessibilityViolations, chromiumPath, launchBrowser, screenshot, type TestBrowser } from "./browser.ts";
+import { checkLogs, checkTerminal, createPair } from "./dashboard-containers.ts";
+import { type Kubectl, Tab } from "./dashboard-tab.ts";
 import {
   cliMain,
   eventually,
@@ -113,6 +115,11 @@ describe.skipIf(whyNoMachine() !== undefined || chromiumPath() === undefined)(
     };
 
     beforeAll(async () => {
+      // deploy/bootstrap/test-programs.cjs puts VictoriaMetrics here.
+      vi.stubEnv(
+        "PATH",
+        `${process.env["PATH"]}:${join(import.meta.dirname, "../../.cache/metrics-database/usr/bin")}`,
+      );
       machine = createOfflineMachine(`keelson-dashboard-${process.pid}`);
       const flags = [
         ...smallControlPlane.filter((flag) => !flag.startsWith("--store-members")),
@@ -242,6 +249,36 @@ describe.skipIf(whyNoMachine() !== undefined || chromiumPath() === undefined)(
       await page.keyboard.type("echo $HOSTNAME says $((6 * 7))\n");
       await page.locator(".xterm-rows", { hasText: `${pod} says 42` }).waitFor();
       await checkView("terminal");
+    });
+
+    test("searches a coloured log, pages back, and ends a shell in the default container when the user leaves", async () => {
+      const run: Kubectl = async (words, input) => {
+        if (input === undefined) return kubectl(...words.split(" "));
+        const { metadata } = input as { metadata: object };
+        return (await cluster.kubectlApply(JSON.stringify({ ...input, metadata: { ...metadata, namespace: "shop" } })))
+          .out;
+      };
+      await createPair(run, cluster.report.sample?.image ?? "");
+      await checkLogs(new Tab(page), run);
+      await checkTerminal(new Tab(page), run);
+      await kubectl("delete", "pod", "pair");
+    });
+
+    test("draws charts from the metrics database", async () => {
+      const usage = "/apis/history.keelson.io/v1/usage?object=deployments.apps/web&namespace=shop";
+      const isFromDatabase = async (): Promise<boolean> => {
+        const range = `&since=${Date.now() - 900_000}&until=${Date.now()}`;
+        const { source, series } = JSON.parse(await kubectl("get", "--raw", usage + range));
+        return source === "database" && series.length > 0;
+      };
+      await eventually("samples in the database", isFromDatabase, 180_000);
+      await visit("/objects/deployments.apps/shop/web/charts");
+      await page
+        .locator(".u-series", { hasText: /web-.*\d [KM]iB/ })
+        .first()
+        .waitFor();
+      expect(await page.locator(".page .notice").count()).toBe(0);
+      await checkView("charts-from-database");
     });
 
     test("deletes a pod and still shows its logs, in which markup stays text", async () => {

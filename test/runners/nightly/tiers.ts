@@ -53,7 +53,7 @@ export const nightlyParts: readonly NightlyPart[] = [
   ...tier("e2e", [
     testFiles("e2e-store", 30, "the store with slow links, full disks, proxies, imports and replicas"),
     {
-      ...testFiles("e2e-history", 35, "the change feed, undo, plan, the dashboard, and the search for leaked Secrets"),
+      ...testFiles("e2e-history", 43, "the change feed, undo, plan, the dashboard, and the search for leaked Secrets"),
       commands: () => [["test/run.ts"], ["deploy/bootstrap/run.cjs", "e2e", "secret-marker"]],
     },
     testFiles("e2e-commands", 25, "the packages, the manual, local clusters, test clusters and keelson chaos"),
@@ -259,11 +259,12 @@ export const nightlyParts: readonly NightlyPart[] = [
   ]),
   {
     name: "recording",
-    minutes: 8,
-    summary: "keelson record against upstream's cluster, and why on 500 recorded incidents",
+    minutes: 16,
+    summary: "keelson record and the dashboard against upstream's cluster, and why on 500 recorded incidents",
     runsSources: true,
     commands: ({ seed }) => [
       ["deploy/bootstrap/run.cjs", "recording"],
+      ["deploy/bootstrap/run.cjs", "recording", "--only=dashboard"],
       ["test/judges/history/recording/incidents/main.ts", `--seed=${seed}`, "--seeds=500"],
     ],
   },

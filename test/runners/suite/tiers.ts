@@ -55,6 +55,7 @@ export const groups: readonly Group[] = [
     name: "e2e-history",
     tier: "slow",
     include: [
+      "test/e2e/dashboard-{actions,views}.test.ts",
       "test/e2e/{archived-history,dashboard,feed-faults,feed-mirrors,feed-snapshot,plan,plan-charts,record-many-resources,undo}.test.ts",
     ],
   },

@@ -1,6 +1,6 @@
 // Checks `keelson record` against upstream's programs with real containers: `node test/judges/history/recording/main.ts`. It needs
 // root, and runs in network, mount and PID namespaces of its own. `--image ARCHIVE` also runs the shipped manifest with
-// the image of `npm run images`, and `--only NAME` runs one part.
+// the image of `npm run images`, and `--only NAME` runs one part. `--only dashboard` checks the dashboard instead.
 import { spawnSync } from "node:child_process";
 import { chmodSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
@@ -9,6 +9,8 @@ import { findProgram } from "@keelson/supervisor";
 import { temporaryDirectory } from "../../../e2e/local-cluster.ts";
 import { isolatedCommand } from "../../../parity/workloads/harness/isolation.ts";
 import { bundledEnvironment } from "../../../runners/suite/bundled-programs.ts";
+import { startProvider } from "../../dashboard/provider.ts";
+import { checkDashboard } from "../../dashboard/upstream.ts";
 import { checkManifest } from "./manifest.ts";
 import { checkRecording } from "./story.ts";
 import { neededPrograms, Upstream } from "./upstream.ts";
@@ -46,9 +48,11 @@ async function isolate(): Promise<void> {
 }
 
 async function check(directory: string): Promise<void> {
-  const upstream = await Upstream.start(directory, image === undefined ? [] : [image]);
+  const provider = values.only === "dashboard" ? await startProvider(directory) : undefined;
+  const upstream = await Upstream.start(directory, image === undefined ? [] : [image], provider?.apiserverFlags);
   try {
-    if (values.only !== "manifest") await checkRecording(upstream);
+    if (provider !== undefined) await checkDashboard(upstream, provider);
+    else if (values.only !== "manifest") await checkRecording(upstream);
     if (values.only !== "story" && image !== undefined) await checkManifest(upstream);
   } catch (error) {
     process.stderr.write(`${inspect(error)}\n`);

@@ -43,7 +43,7 @@ export async function startKeelson(
 export class Upstream {
   readonly cluster: UpstreamCluster;
 
-  static async start(directory: string, archives: readonly string[]): Promise<Upstream> {
+  static async start(directory: string, archives: readonly string[], flags: readonly string[] = []): Promise<Upstream> {
     const rules = [{ level: "Metadata", verbs: ["create", "update", "patch", "delete", "deletecollection"] }];
     writeFileSync(
       join(directory, "audit.json"),
@@ -57,7 +57,7 @@ export class Upstream {
       imageArchives: [...images.map(({ archive }) => archive), ...archives],
       registryMirror: `http://${machineNetwork(0).gateway}:${registryPort}`,
       hasAddOns: false,
-      apiserverFlags: ["--audit-policy-file=audit.json", "--audit-log-path=audit.log"],
+      apiserverFlags: ["--audit-policy-file=audit.json", "--audit-log-path=audit.log", ...flags],
     });
     return new Upstream(cluster);
   }
