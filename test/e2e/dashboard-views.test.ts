@@ -100,6 +100,7 @@ describe.skipIf(chromiumPath() === undefined)("the dashboard's views (needs chro
     const tab = await world.openDashboard("--file", file);
     await checkEveryPage(tab, {
       "/logs": /Logs are not in this file/,
+      "/incidents": /Incidents are not in this file/,
       "/charts": /Metrics are not in this file/,
       "/control-plane": /not in this file/,
       "/objects/nodes": /holds only the namespace shop/,
@@ -127,7 +128,7 @@ describe.skipIf(chromiumPath() === undefined)("the dashboard's views (needs chro
       await tab.sees("You have no access to the namespace kube-system");
     }
     const forbidden = /do not have permission/;
-    await checkEveryPage(tab, { "/control-plane": forbidden, "/objects/nodes": forbidden });
+    await checkEveryPage(tab, { "/control-plane": forbidden, "/incidents": forbidden, "/objects/nodes": forbidden });
     await checkEveryAction(tab, { kubectl, done: /^Done, as revision/, hasUndo: true, node: undefined });
 
     for (const width of [1024, 860, 390]) {

@@ -2,7 +2,7 @@
 import type { IncidentLog, ProblemList } from "@keelson/findings/problems";
 import { type IncidentReport, type IncidentRow, incidentRows, readIncidents } from "@keelson/why/incidents";
 import { hasStatus } from "@keelson/control";
-import { requireLive } from "../cluster/history.ts";
+import { hasHistory, requireLive } from "../cluster/history.ts";
 import { type Operation, poll } from "../operation.ts";
 
 /** An incident as its card shows it. */
@@ -36,7 +36,8 @@ export const incidents: Operation<{ readonly spanMs: number }, Incidents> = (con
   return poll(context, { at: undefined, intervalMs: problemsEveryMs }, async () => {
     const { history, router } = user.api;
     const orNone = (error: unknown): null | Promise<never> => (hasStatus(error, 404) ? null : Promise.reject(error));
-    const log = router === undefined ? await history.get<IncidentLog>("incidents").catch(orNone) : null;
+    const isKeelson = router === undefined && (await hasHistory(user));
+    const log = isKeelson ? await history.get<IncidentLog>("incidents").catch(orNone) : null;
     if (log === null) return null;
     const nowMs = Date.now();
     if (last?.log === JSON.stringify(log) && nowMs - last.atMs < detailsEveryMs) return last.shown;

@@ -3,12 +3,13 @@ import type { ReactNode } from "react";
 import { useOperation } from "../connection/use-operation.ts";
 import { capitalized } from "../format.ts";
 import { Age, HealthIcon } from "./labels.tsx";
-import { Notice } from "./states.tsx";
+import { Notice, NotKnown } from "./states.tsx";
 
 /** Shows nothing while there is no problem, and for a cluster that has no such list. */
 export function ClusterProblems(): ReactNode {
   const { result, failure } = useOperation("clusterProblems", {});
-  if (result === undefined || result === null || failure !== undefined) return null;
+  if (failure !== undefined) return <NotKnown what="The cluster's own problems" failure={failure} />;
+  if (result === undefined || result === null) return null;
   return (
     <>
       {result.problems.length > 0 && (

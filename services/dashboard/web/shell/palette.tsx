@@ -140,7 +140,7 @@ function ranked(
 
 const shortcuts = [
   ["Ctrl K or :", "Go to a page, kind, object, namespace or time"],
-  ["1 to 5", "Overview, changes, timeline, logs, control plane"],
+  [`1 to ${pages.length}`, pages.map(({ title }) => title).join(", ")],
   ["[ and ]", "Step to the previous or next change"],
   ["n", "Return to now"],
   ["/", "Filter the list or the logs"],
