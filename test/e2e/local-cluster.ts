@@ -1,7 +1,7 @@
 // A real cluster in a temporary directory, driven as a user drives it: through the keelson command, kubectl and
 // etcdctl. Every helper runs the real program and returns what it printed.
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { globSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -83,7 +83,9 @@ export type LocalCluster = {
   killHard(name: string): Promise<void>;
   /** Containers get no grace period. */
   down(): Promise<void>;
-  /** Stops and deletes the data directory. */
+  /** Call it before a store member's files are damaged on purpose. */
+  expectRepairs(): void;
+  /** Stops and deletes the data directory. Rejects after an unexpected repair of the store, which hides a bug. */
   remove(): Promise<void>;
 };
 
@@ -149,6 +151,7 @@ export async function startLocalCluster(
     if (ran.code !== 0) throw new Error(ran.err);
     cancelCleanup();
   };
+  let expectsRepairs = false;
   return {
     dataDir,
     report,
@@ -167,9 +170,15 @@ export async function startLocalCluster(
       const { pid } = await process_(name);
       if (pid !== undefined) process.kill(pid, "SIGKILL");
     },
+    expectRepairs: () => {
+      expectsRepairs = true;
+    },
     remove: async () => {
       await down();
+      const repairs = globSync(join(dataDir, "data/store-*/repairs.json")).map((path) => readFileSync(path, "utf8"));
       rmSync(dataDir, { recursive: true, force: true });
+      if (repairs.length > 0 && !expectsRepairs)
+        throw new Error(`a store member repaired itself, although nothing was damaged: ${repairs.join("")}`);
     },
   };
 }
