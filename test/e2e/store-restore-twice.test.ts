@@ -1,4 +1,5 @@
-// Proves that fencing tokens rise when three members are restored twice from one snapshot, with the same flags.
+// Proves that fencing tokens rise when three members are restored twice from one snapshot, with the same flags, and
+// that a member which then loses its data finds the restored store.
 import { rmSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
@@ -61,4 +62,14 @@ test("the second restore begins above every revision of the first", { timeout: 1
     tokens.push(await write(3));
   }
   expect(tokens).toEqual([...new Set(tokens)].toSorted((a, b) => a - b));
+
+  // The flags describe the cluster from before the restore, and no peer runs that could say otherwise.
+  members.expectRepairs();
+  for (const member of cluster) await members.end(member, "SIGKILL");
+  rmSync(members.dataDir(3), { recursive: true });
+  members.spawn(3, { cluster });
+  await eventually("its start", async () => members.log(3, 3).includes("raft status"));
+  await start(1, 2);
+  await members.ready([3], 60_000);
+  expect(await write(3)).toBeGreaterThan(Math.max(...tokens));
 });

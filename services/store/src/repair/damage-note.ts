@@ -26,6 +26,8 @@ export type DamageNote = {
    * one a person can still put the files right.
    */
   readonly isLasting: boolean;
+  /** The directory was empty, so the identity that it has by now is only that of the flags. */
+  readonly wasEmpty?: boolean;
   /** The database has been set aside, and `data/` is an unfinished new one. */
   readonly isSetAside?: boolean;
 };

@@ -23,6 +23,8 @@ export const waitingNextMs = 60_000;
 
 /** Peers dial a member every 250 ms. One whose flags name no peer waits this long for them before it founds a store. */
 export const firstStartListenMs = 350;
+/** How often a member whose log is still empty asks its peers whether it has run before. */
+export const earlierRunCheckMs = 2_000;
 /** How long a damaged member waits to hear from any peer, if it may have none. */
 export const peersListenMs = 1_500;
 /** The most peer URLs that are taken from such calls. */

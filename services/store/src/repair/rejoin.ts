@@ -37,7 +37,7 @@ export class Rejoin {
       throw error;
     });
     const owners = [identity, await readLogOwner(disk, walDir)].filter((owner) => owner !== undefined);
-    return new Rejoin(parts, survey, owners);
+    return new Rejoin(parts, survey, parts.note.wasEmpty === true ? [] : owners);
   }
 
   private constructor(parts: RepairParts, survey: PeerSurvey, owners: readonly Owner[]) {

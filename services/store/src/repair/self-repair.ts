@@ -21,7 +21,7 @@ import type { StoreNode } from "../member/store-node.ts";
 import type { PeerNetwork } from "../peer-network.ts";
 import type { StoreWorld } from "../world.ts";
 import { type DamageNote, noteFile, noteOf, readNote, removeNote, type RepairKind } from "./damage-note.ts";
-import { findEarlierRun } from "./empty-directory.ts";
+import { findEarlierRun, findEarlierRunLater } from "./empty-directory.ts";
 import { attemptPauseMinMs, setAsideCheckMs, setAsideKeptMs } from "./limits.ts";
 import { repairDatabase } from "./repair-database.ts";
 import { RepairHistory } from "./repair-history.ts";
@@ -120,6 +120,10 @@ export class SelfRepair {
     };
     // In the member's scope, because only the member's stop ends a purge that waits for a leader.
     if (this.#world.repair !== undefined) options.scope.run("wal-scrub", (own) => scrubWal(node, own, walRepairs));
+    if (this.#world.repair !== undefined && group.status().lastIndex === 0)
+      scope.run("earlier-run", async () => {
+        this.#restartFor(await findEarlierRunLater({ config: this.#config, network: this.#network, scope }, group));
+      });
     scope.run("set-aside", () => this.#limitSetAside(node));
     // A new member's state is empty, and has no users either. Unlike one that a person has added, it has clients already.
     const last = this.#history.repairs.findLast(({ kind }) => kind === "member");
