@@ -3,7 +3,8 @@
 //
 // KEELSON_FAULTS and KEELSON_TIMED_FAULTS set the numbers of faults, KEELSON_FAULT_KINDS (with commas) their kinds, and
 // KEELSON_SEED their moments. No fault begins after KEELSON_FAULT_MINUTES. The times of each fault that passes are printed,
-// and appended as JSON to the file KEELSON_FAULT_LOG, so that a long series can run in pieces.
+// and appended as JSON to the file KEELSON_FAULT_LOG, so that a long series can run in pieces. KEELSON_POSTGRES=1 adds
+// a database on network storage to the timed workloads.
 import { appendFileSync, existsSync } from "node:fs";
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -14,6 +15,7 @@ import { whyNoNetworkDisks } from "../fixtures/machines/network-disk.ts";
 import { FailoverLab, machines, nodeOfPod } from "./failover/failover-lab.ts";
 import { clockEnvironment, type FaultName, faults, type FaultSite } from "./failover/faults.ts";
 import { interleavedAmong } from "./failover/outside-witness.ts";
+import { deployPostgres, startClient } from "./failover/postgres.ts";
 import { identities } from "./failover/workloads.ts";
 import { eventually, onPath } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
@@ -28,6 +30,7 @@ const series = (names: readonly FaultName[], length: number) =>
 const timed = series(timedKinds, Number(env["KEELSON_TIMED_FAULTS"] ?? 4));
 const judged = series(kinds, Number(env["KEELSON_FAULTS"] ?? 33));
 const reason = whyNoMachine() ?? whyNoNetworkDisks() ?? (onPath("go") ? undefined : "needs go");
+const hasPostgres = env["KEELSON_POSTGRES"] === "1";
 const endMs = Date.now() + Number(env["KEELSON_FAULT_MINUTES"] ?? Infinity) * 60_000;
 const failoverLimitMs = 90_000;
 
@@ -39,12 +42,14 @@ describe.skipIf(reason !== undefined)("fenced failover", { timeout: 300_000 }, (
   beforeAll(async () => {
     cluster = new FailoverLab();
     await cluster.start(judged.some(({ kind }) => kind.startsWith("clock")) ? clockEnvironment : {});
+    if (hasPostgres) await deployPostgres(cluster, by);
   }, 900_000);
   afterAll(() => cluster.close(), 120_000);
 
   test.for(timed)("timed fault $index, $kind: every workload moves", async ({ kind }, { skip }) => {
     skip(Date.now() > endMs, "the time is up");
     const site = await prepare();
+    const database = hasPostgres ? await startClient(cluster, by) : undefined;
     const web = cluster.watchWeb(by);
     await eventually("the watch", () => Promise.resolve(web.readyMs.has(site.machine)));
     // The fault must not keep step with the periods of renewals and probes.
@@ -53,9 +58,17 @@ describe.skipIf(reason !== undefined)("fenced failover", { timeout: 300_000 }, (
     const heal = await faults[kind].inject(site);
     const isMoved = (): boolean => web.readyMs.has(by) && hasMoved(identities, startedMs);
     await eventually("every workload to move", () => Promise.resolve(isMoved()), failoverLimitMs).finally(web.stop);
+    const committed = database && { postgres: (await database.awaitSuccessor()) - startedMs };
     await recover(site, kind, heal);
     await expectNoInterleaving();
-    report({ kind, isTimed: true, web: (web.readyMs.get(by) ?? 0) - startedMs, ...successionsSince(startedMs) });
+    expect((await database?.stop()) ?? []).toEqual([]);
+    report({
+      kind,
+      isTimed: true,
+      web: (web.readyMs.get(by) ?? 0) - startedMs,
+      ...committed,
+      ...successionsSince(startedMs),
+    });
   });
 
   test.for(judged)("fault $index, $kind: no two holders interleave", async ({ kind }, { skip }) => {
