@@ -122,11 +122,12 @@ describe("several damaged members", { timeout: 120_000 }, () => {
     expect(await cluster.repaired()).toEqual([["log"], ["log"], ["log"]]);
   });
 
-  test("the identity of one, and the record of its peers on another", async () => {
-    await cluster.whileStopped([1, 2], () => {
+  test("the identity of two, and the record of its peers on the third", async () => {
+    await cluster.whileStopped([1, 2, 3], () => {
+      remove(3, "identity.json");
       cluster.flip(1, "identity.json", "memberId", 15);
       cluster.flip(2, "wal/peers.json", "peers", 33);
     });
-    expect(await cluster.repaired()).toEqual([["log"], ["log"], []]);
+    expect(await cluster.repaired()).toEqual([["log"], ["log"], ["log"]]);
   });
 });

@@ -153,7 +153,9 @@ function sameUrls(a: readonly string[], b: readonly string[]): boolean {
 export async function requireKnownFormat(disk: Disk, dataDir: string): Promise<void> {
   const fields = await readFields(disk, `${dataDir}/${identityFile}`);
   const { version } = fields;
-  if (typeof version !== "number" || version <= identityVersion || hasWrongChecksum(fields)) return;
+  if (typeof version !== "number" || version <= identityVersion) return;
+  // Only a flipped bit is taken for damage. A later release's files must never be repaired by this one.
+  if (hasWrongChecksum(fields) && Number.isInteger(Math.log2(version ^ identityVersion))) return;
   const text = `the data directory ${dataDir} has format ${version}, this version reads up to format ${identityVersion}: start the version that wrote it, or a later one`;
   throw new AppError("store.newer-data", text);
 }

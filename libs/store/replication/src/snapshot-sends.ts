@@ -35,6 +35,8 @@ export class SnapshotSends {
     };
     scope.run("raft-image", async () => {
       try {
+        // Before the receiver is told, which may set its own damaged state aside for this one.
+        if (options.config.isStateLost === true) throw new AppError("raft.overloaded", "this member's state is lost");
         const request = await transport.prepareSnapshot?.(to);
         const isWanted = (isRequested || raft.view().role === "leader") && !scope.stopped;
         if (isWanted) await this.#takeAndSend(to, request);

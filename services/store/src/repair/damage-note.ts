@@ -41,7 +41,7 @@ const kindsByCode: Readonly<Record<string, RepairKind>> = {
   "store.identity-damaged": "log",
   "wal.foreign": "member",
   "raft.data-lost": "member",
-  "store.identity-missing": "member",
+  "store.identity-missing": "log",
 };
 
 /** Undefined if the error is no sign of damage, or if no repair may be tried. */

@@ -17,7 +17,8 @@ type Owner = { readonly clusterId: bigint; readonly memberId: bigint };
 /** With these, the files may as well be another store's, or a part of a copy. They wait for no peer. */
 const doubtfulCodes = ["wal.foreign", "store.identity-missing", "store.identity-damaged"];
 
-const interrupted = "If a restore or a copy was interrupted, remove the directory and try again";
+const interrupted =
+  "If a restore or a copy was interrupted, repeat it into an empty directory. Otherwise restore a backup";
 
 export class Rejoin {
   readonly #parts: RepairParts;

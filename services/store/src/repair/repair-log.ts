@@ -1,6 +1,6 @@
 // Repairs what a member has stored for Raft: its WAL, `peers.json` and `identity.json`. Where the files still tell all
 // that the member has promised, they are mended in place, which needs no quorum. Otherwise it returns as a new member.
-import { DamagedWal, type LoggedEntry, readLogOwner, type WantedEntry } from "@keelson/replication";
+import { DamagedWal, type LoggedEntry, peerRecordsFile, readLogOwner, type WantedEntry } from "@keelson/replication";
 import { storepb } from "@keelson/wire";
 import { readIdentity } from "../identity.ts";
 import { firstIdentity, identityFile, writeIdentity } from "../member/store-identity.ts";
@@ -32,14 +32,17 @@ export async function repairLog(parts: RepairParts): Promise<boolean> {
   return network.listening(registrations, () => untilDone(parts, attempt));
 }
 
-async function mendSmallFile({ world, config, note, setAside, record }: RepairParts): Promise<boolean> {
+async function mendSmallFile(parts: RepairParts): Promise<boolean> {
+  const { world, config, note, setAside, record } = parts;
   if (note.code === "raft.peers-damaged") {
     // The other members know what it said, and the next handshakes fill it again.
     await record("log");
     await setAside.peerRecords();
     return true;
   }
-  const owner = note.code === "store.identity-damaged" ? await readLogOwner(world.disk, config.walDir) : undefined;
+  const isIdentityLost =
+    note.code === "store.identity-damaged" || (note.code === "store.identity-missing" && (await hasRunHere(parts)));
+  const owner = isIdentityLost ? await readLogOwner(world.disk, config.walDir) : undefined;
   const first = firstIdentity(config);
   const isOther = ({ id }: { readonly id: bigint }): boolean => id === owner?.memberId && id !== first.memberId;
   if (owner === undefined || first.initialMembers.some(isOther)) return false;
@@ -48,6 +51,11 @@ async function mendSmallFile({ world, config, note, setAside, record }: RepairPa
   const { clusterId, memberId } = owner;
   await writeIdentity(world.disk, `${config.dataDir}/${identityFile}`, { ...first, clusterId, memberId });
   return true;
+}
+
+/** An interrupted restore leaves no `peers.json`, and a data directory whose disk is not mounted has no database. */
+async function hasRunHere({ world: { disk }, config }: RepairParts): Promise<boolean> {
+  return (await disk.exists(`${config.walDir}/${peerRecordsFile}`)) && (await disk.exists(`${config.dataDir}/data`));
 }
 
 async function readDamagedWal({
