@@ -75,7 +75,10 @@ class TestNode {
     await api.create(resources.nodes, { metadata: { name: "n" } });
     await api.create(resources.leases, { metadata: { namespace: "kube-node-lease", name: "n" } });
     const metadata = { namespace: "default", name: "db", annotations: { [failoverAnnotation]: "fence" } };
-    const created = await api.create<Pod>(resources.pods, { metadata, spec: { containers: [], ...spec } });
+    const created = await api.create<Pod>(resources.pods, {
+      metadata,
+      spec: { nodeName: "n", containers: [], ...spec },
+    });
     node.uid = created.ok ? (created.object.metadata.uid ?? "") : "";
     await node.propose("a", "b");
     await node.startKubelet();

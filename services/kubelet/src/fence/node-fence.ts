@@ -108,8 +108,9 @@ export class NodeFence implements PodFence {
     this.#isWithdrawing = true;
     const deadlineMs = clock.monoMs() + withdrawTimeoutMs;
     const release = async (): Promise<void> => {
-      // A conflict takes another round.
-      while (this.#record.pods.length > 0 && clock.monoMs() < deadlineMs && this.#isSynced()) await this.#reconcile();
+      // A conflict takes another round. A lease without witnesses counts too, since it may be about to get some.
+      while (this.#record.state.leases.length > 0 && clock.monoMs() < deadlineMs && this.#isSynced())
+        await this.#reconcile();
     };
     const late = (): Error => new AppError("kubelet.fence", "the API server did not answer in time");
     const problem = await within(release(), clock, withdrawTimeoutMs, late).catch(reasonOf);
