@@ -57,8 +57,8 @@ function combined(shared: LoggedProblem, own: LoggedProblem): LoggedProblem {
   };
 }
 
+/** A machine that was cut off may have announced a problem after the others had sent its end. That end is then sent again. */
 function laterDelivery(a: Delivery | undefined, b: Delivery | undefined): Delivery | undefined {
   if (a === undefined || b === undefined) return a ?? b;
-  if (a.receiver !== b.receiver) return a.atMs >= b.atMs ? a : b;
-  return a.status === "firing" && b.status === "resolved" ? b : a;
+  return a.atMs >= b.atMs ? a : b;
 }

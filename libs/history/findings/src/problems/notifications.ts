@@ -25,15 +25,18 @@ export type Notice = { readonly problem: ClusterProblem; readonly status: Delive
 /** The name of every alert. The label `check` tells them apart. */
 export const alertName = "KeelsonProblem";
 
-/** What the receiver has not accepted yet. With `repeats`, also every problem that lasts. */
+/** What the receiver has not accepted yet. With `repeats`, also the problems that last. */
 export function pendingNotices(
   { problems }: ProblemLog,
   receiver: Receiver,
   { nowMs, repeats }: { readonly nowMs: number; readonly repeats: boolean },
 ): readonly Notice[] {
+  // Without a quorum the others may be over, and their ends sent by the majority. A repetition would bring them back for good.
+  const isCutOff = problems.some((problem) => problem.check === "Quorum" && isOpen(problem));
   return problems.flatMap((problem): readonly Notice[] => {
+    const isRepeated = repeats && (!isCutOff || problem.check === "Quorum");
     const told = problem.delivery?.receiver === receiver.id ? problem.delivery : undefined;
-    if (problem.endMs === undefined) return told === undefined || repeats ? [{ problem, status: "firing" }] : [];
+    if (problem.endMs === undefined) return told === undefined || isRepeated ? [{ problem, status: "firing" }] : [];
     if (told?.status === "resolved" || (told === undefined && problem.endMs < receiver.sinceMs)) return [];
     if (receiver.kind === "webhook") return [{ problem, status: "resolved" }];
     if (told === undefined) return [{ problem, status: "firing" }];

@@ -46,6 +46,12 @@ export class Notifier {
     this.#ping(settings?.heartbeat, isAllWell);
   }
 
+  /** Another machine sends, so this one's failures are of the past. */
+  standBy(): void {
+    this.#notices.reset();
+    this.#pings.reset();
+  }
+
   /** The destinations that fail. */
   conditions(): readonly Condition[] {
     const failures = [
@@ -103,7 +109,7 @@ export class Notifier {
     const repeats = receiver.kind === "alertmanager" && monoMs - this.#repeatedMs >= resendMs;
     const pending = pendingNotices(log, receiver, { nowMs: atMs, repeats });
     const notices = receiver.kind === "webhook" ? pending.slice(0, noticesMax) : pending;
-    if (notices.length === 0) return;
+    if (notices.length === 0) return this.#notices.reset();
     this.#notices.start(async () => {
       await this.#post({ cluster: settings.cluster, receiver }, notices, log);
       if (repeats) this.#repeatedMs = monoMs;

@@ -221,3 +221,16 @@ test("a store that takes no writes keeps no problem from being told or listed", 
   expect(await cluster.during(60_000)).toEqual([]);
   expect(cluster.incidents()).toEqual(Array(2).fill("the machine c is down or cut off"));
 });
+
+test("a machine that is cut off does not bring back an alert that the others have ended", async () => {
+  const cluster = await started("alertmanager");
+  cluster.cut("b");
+  await cluster.during(30_000);
+  cluster.isolated.add("c");
+  cluster.boot("b");
+  await cluster.during(300_000);
+  cluster.isolated.clear();
+  await cluster.during(120_000);
+  const last = new Map(cluster.told.map((notice) => [notice.replace(/^\w+ /, ""), notice]));
+  expect([...last.values()].filter((notice) => notice.startsWith("firing"))).toEqual([]);
+});

@@ -62,10 +62,12 @@ export class ProblemTracker {
   #suspected: readonly string[] = [];
   #unknown: readonly string[] = ["the cluster has not been looked at yet"];
   #lookedMs: number;
+  /** When the shared log was last read. */
+  #comparedMs: number;
   /** The revision of the shared log on which `#log` is based. */
   #revision: number | undefined;
-  /** Since when `#log` has had something that the shared log may lack. */
-  #unsharedSinceMs: number | undefined;
+  /** Whether `#log` has something that the shared log may lack. */
+  #hasNews = true;
   /** Since when its writes have failed. */
   #failingSinceMs: number | undefined;
   #steps: Promise<void> = Promise.resolve();
@@ -78,7 +80,7 @@ export class ProblemTracker {
     this.#ports = ports;
     this.#log = saved ?? { sinceMs: clock.wallMs(), problems: [] };
     this.#lookedMs = clock.monoMs();
-    this.#unsharedSinceMs = clock.monoMs();
+    this.#comparedMs = clock.monoMs();
     this.#notifier = new Notifier(ports, (change) => this.#change(change(this.#log)));
     void this.#stepNow();
   }
@@ -136,9 +138,13 @@ export class ProblemTracker {
       this.#change(withQuorumBack(this.#log, clock.wallMs()));
       this.#adopt(shared);
     }
-    this.#look(role);
+    const hasLooked = this.#look(role);
     this.#lookedMs = clock.monoMs();
-    if (role === "reporter" || role === "stand-in") this.#notifier.send(settings(), this.#log, this.#isAllWell());
+    const isCompared = sharing === undefined || shared !== undefined;
+    if (isCompared) this.#comparedMs = clock.monoMs();
+    if (role === "follower" || role === "bystander") this.#notifier.standBy();
+    else if (hasLooked && this.#isWorthSending(isCompared))
+      this.#notifier.send(settings(), this.#log, this.#isAllWell());
     if (sharing !== undefined && shared !== undefined) await this.#share(sharing, role);
   }
 
@@ -147,20 +153,19 @@ export class ProblemTracker {
     if (revision === this.#revision) return;
     this.#revision = revision;
     if (log === undefined) {
-      this.#unsharedSinceMs ??= clock.monoMs();
+      this.#hasNews = true;
       return;
     }
-    const hasNews = this.#unsharedSinceMs !== undefined;
-    this.#log = hasNews ? mergeLogs(log, this.#log, { observer, nowMs: clock.wallMs() }) : log;
-    if (JSON.stringify(this.#log) === JSON.stringify(log)) this.#unsharedSinceMs = undefined;
+    this.#log = this.#hasNews ? mergeLogs(log, this.#log, { observer, nowMs: clock.wallMs() }) : log;
+    if (JSON.stringify(this.#log) === JSON.stringify(log)) this.#hasNews = false;
     save(this.#log);
   }
 
-  /** A follower only keeps its timers, so that it can date a problem if it takes over. */
-  #look(role: TrackerRole): void {
+  /** A follower only keeps its timers, so that it can date a problem if it takes over. False if it is too early. */
+  #look(role: TrackerRole): boolean {
     const { clock, observe } = this.#ports;
     const seen = observe(this.#log, role);
-    if (seen === undefined) return;
+    if (seen === undefined) return false;
     const now = { wallMs: clock.wallMs(), monoMs: clock.monoMs() };
     const before = { log: this.#log, timers: this.#timers };
     const conditions = [...seen.conditions, ...(role === "follower" ? [] : this.#notifier.conditions())];
@@ -171,22 +176,23 @@ export class ProblemTracker {
     const known = new Set(this.#log.problems.map(({ id }) => id));
     const unlisted = log.problems.filter(({ id }) => !known.has(id)).map(({ message }) => message);
     this.#suspected = [...suspected, ...unlisted];
+    return true;
   }
 
   #change(log: ProblemLog): void {
     if (log === this.#log || this.#isStopped) return;
     this.#log = log;
-    this.#unsharedSinceMs ??= this.#ports.clock.monoMs();
+    this.#hasNews = true;
     this.#ports.save(log);
   }
 
   async #share(sharing: Sharing, role: TrackerRole): Promise<void> {
-    const [log, sinceMs] = [this.#log, this.#unsharedSinceMs];
-    if (sinceMs === undefined || this.#revision === undefined) return;
+    const log = this.#log;
+    if (!this.#hasNews || this.#revision === undefined) return;
     const revision = await sharing.write(log, this.#revision);
     if (revision !== undefined) {
       this.#revision = revision;
-      this.#unsharedSinceMs = log === this.#log ? undefined : this.#ports.clock.monoMs();
+      this.#hasNews = log !== this.#log;
       this.#failingSinceMs = undefined;
       return;
     }
@@ -194,6 +200,12 @@ export class ProblemTracker {
     this.#failingSinceMs ??= this.#ports.clock.monoMs();
     if (role === "reporter" && this.#ports.clock.monoMs() - this.#failingSinceMs > unsharedMsMax)
       await sharing.resign();
+  }
+
+  /** A log that could not be compared with the shared one may be old. It is sent once that is known to be no hiccup. */
+  #isWorthSending(isCompared: boolean): boolean {
+    const hasLostQuorum = openProblems(this.#log).some(({ check }) => check === "Quorum");
+    return isCompared || hasLostQuorum || this.#ports.clock.monoMs() - this.#comparedMs > staleAfterMs;
   }
 
   #isAllWell(): boolean {

@@ -28,6 +28,7 @@ export class VoterWatch {
   /** By address. */
   readonly #probes = new Map<string, Probe>();
   #listedMs = -Infinity;
+  #hasAskedAll = false;
   #isStopped = false;
 
   /**
@@ -39,13 +40,14 @@ export class VoterWatch {
     this.#watch(guessed, performance.now() - downMs);
   }
 
-  /** Undefined until each has been asked once. */
+  /** Undefined until each has been asked once. One that joins later is left out until it has. */
   voters(): readonly Voter[] | undefined {
     const nowMs = performance.now();
     const voters = [...this.#probes].flatMap(([address, { name, state, upAtMs }]) =>
       state === undefined ? [] : { name, address, state, downMs: nowMs - upAtMs },
     );
-    return voters.length === this.#probes.size ? voters : undefined;
+    this.#hasAskedAll ||= voters.length === this.#probes.size;
+    return this.#hasAskedAll && voters.length > 0 ? voters : undefined;
   }
 
   stop(): void {
