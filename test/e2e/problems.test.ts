@@ -212,7 +212,7 @@ describe.skipIf(!onPath(alertmanagerProgram) || !onPath("prometheus"))("the prob
     expect(why).toMatch(/statefulset\/db -n default had no ready pod for \d+s\n/);
     expect(why).toContain(`data-db-0 -n default were on the disk of ${node}, and are lost`);
     const incidents = (await run("incidents")).out;
-    expect(incidents).toMatch(/did +\S+ statefulset\/db: create Pod db-0/i);
+    expect(incidents).toMatch(/did +\S+ statefulset\/db: create .*Pod db-0/);
     expect(incidents).toContain("Restore the data of persistentvolumeclaim/data-db-0");
   }, 240_000);
 
