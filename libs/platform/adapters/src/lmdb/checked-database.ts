@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { equalBytes, text, utf8 } from "@keelson/base";
 import type { DamageListener } from "@keelson/ports";
-import { openRoot, openTree, pageBytesOf, type Root, type Tree } from "./environment.ts";
+import { databaseBytes, openRoot, openTree, pageBytesOf, type Root, type Tree } from "./environment.ts";
 import { checkedPagesPerStep } from "./limits.ts";
 import { isFreeListSound } from "./pages/free-list.ts";
 import { type MetaRecord, readMetaRecord } from "./pages/meta-records.ts";
@@ -137,7 +137,7 @@ export class CheckedDatabase {
   }
 
   *#checkAll(maySkipSums: boolean): Generator<void, void> {
-    yield* this.#file.readAhead(this.#file.size);
+    yield* this.#file.readAhead(databaseBytes(this.root));
     const version = yield* this.#checkVersion();
     this.#use(version);
     if (!hasOwnSum(version) && !(maySkipSums && isNewerThanSum(version)))

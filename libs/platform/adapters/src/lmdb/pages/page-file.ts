@@ -94,7 +94,7 @@ export class PageFile {
   *readAhead(bytes: number): Generator<void, void> {
     const buffer = new Uint8Array(Math.min(bytes, readAheadBytes));
     for (let at = 0; at < bytes; at += buffer.length) {
-      this.#readUpTo(buffer, at);
+      if (this.#readUpTo(buffer, at) < buffer.length) return;
       yield;
     }
   }
