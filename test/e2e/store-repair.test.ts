@@ -73,6 +73,12 @@ describe("one damaged member", { timeout: 120_000 }, () => {
     expect(await cluster.idOf(1)).toBe(id);
   });
 
+  test("that runs returns as a new member if the directory of its WAL is deleted", async () => {
+    remove(3, "wal");
+    await expect.poll(() => existsSync(cluster.path(3, "repairs.json")), patiently).toBe(true);
+    expect(await cluster.repaired()).toEqual([[], [], ["member"]]);
+  });
+
   test("that is put back to an older copy does not vote, even if no leader has seen the difference", async () => {
     const { store } = cluster;
     const copy = `${cluster.path(2)}.copy`;

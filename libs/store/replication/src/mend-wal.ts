@@ -29,6 +29,7 @@ export class DamagedWal {
   /** Writes nothing. Undefined if the damage may hide a vote or the end of the log. */
   static async read(place: WalPlace): Promise<DamagedWal | undefined> {
     const { disk, directory, owner } = place;
+    if (!(await disk.exists(directory))) return undefined;
     const salvage = new LogSalvage(owner);
     const sequences = (await disk.list(directory)).flatMap((name) => parseSegmentName(name) ?? []);
     for (const sequence of sequences.toSorted((a, b) => a - b))
