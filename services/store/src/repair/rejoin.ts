@@ -28,7 +28,7 @@ export class Rejoin {
   readonly #random: bigint;
   /** The member to replace, as last seen. A learner leaves the membership before its successor is added. */
   #lost: Member | undefined;
-  #hasAsked = false;
+  #isReplaced = false;
 
   static async create(parts: RepairParts, survey: PeerSurvey): Promise<Rejoin> {
     const { disk } = parts.world;
@@ -53,8 +53,8 @@ export class Rejoin {
   }
 
   /** The replacement is committed, so the old ID is of no use any more. */
-  get hasAsked(): boolean {
-    return this.#hasAsked;
+  get isReplaced(): boolean {
+    return this.#isReplaced;
   }
 
   get #id(): bigint {
@@ -128,7 +128,7 @@ export class Rejoin {
         await atPeer(this.#parts, url, (peer) =>
           peer.unary(storepb.PeerRepair.Rejoin, request, { timeoutMs: peerChangeMs }),
         );
-        this.#hasAsked = true;
+        this.#isReplaced = true;
         return "the replacement to be applied";
       } catch (error) {
         if (!(error instanceof RpcError)) throw error;

@@ -24,7 +24,7 @@ export async function repairLog(parts: RepairParts): Promise<boolean> {
   const attempt = async (forMs: number): Promise<string | undefined> => {
     const fetch = (wanted: WantedEntry): Promise<LoggedEntry | undefined> =>
       fetchEntry(parts, survey.urls, { ...wanted, clusterId: mend?.clusterId ?? 0n });
-    if (mend === undefined || rejoin.hasAsked || !(await mend.wal.complete(fetch))) return rejoin.attempt(forMs);
+    if (mend === undefined || rejoin.isReplaced || !(await mend.wal.complete(fetch))) return rejoin.attempt(forMs);
     await parts.record("log");
     await parts.setAside.segmentsBefore(await mend.wal.write());
     return undefined;

@@ -2,7 +2,7 @@
 //
 // Only some readers can bear that error: the scrub, a peer's read, and a client's request, which is repeated. Any other
 // may be left half done, such as an entry that is being applied. So unless one of the former claims the error within
-// the turn, the member restarts, and fetches the value before it applies anything (rebuild-database.ts).
+// the turn, the member restarts, and fetches the value before it applies anything (repair-database.ts).
 import { text } from "@keelson/base";
 import { type Clock, DamageError, type Logger, type Scope, type ValueName } from "@keelson/ports";
 import { fetchValue, valueId, type ValueSources } from "./fetch-value.ts";
