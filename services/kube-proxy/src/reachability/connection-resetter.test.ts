@@ -1,4 +1,5 @@
-// Proves that a connection to a host-network pod outlives the silence of its node's pod range, and no more than that.
+// Proves that a connection to a host-network pod outlives the silence of its node's pod range, and no more than that,
+// and that connections to the API are reset before the others.
 import type { ProbeAnswer, Programs } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
@@ -46,5 +47,41 @@ test("the machine's own address is spared until it stops accepting connections t
   expect(await resetServersAfter(5)).toEqual(["10.9.2.7", "172.30.0.2"]);
   hostAnswer = "accepted";
   expect(await resetServersAfter(5)).toEqual(["10.9.2.7", "172.30.0.2"]);
+  await scope.stop();
+});
+
+test("connections to the API's Service are reset early, and once", async () => {
+  const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
+  const scope = createScope("test", { clock, onFailure: (_where, error) => expect.fail(String(error)) });
+  const toApi = entry("172.30.0.2").replace("dst=172.30.0.2", "dst=10.96.0.1");
+  const challenged = new Set<string>();
+  let table = "";
+  const run: Programs["run"] = async (program, _args, options) => {
+    if (program === "nft") table = String(options?.input);
+    return { code: 0, stderr: "", stdout: program === "nft" ? "" : toApi + entry("10.9.2.7") };
+  };
+  const resetter = new ConnectionResetter({
+    clock,
+    telemetry: silentTelemetry,
+    programs: { run } as Programs,
+    tcpChallenges: { send: (challenges) => challenges.forEach(({ from }) => challenged.add(from.address)) },
+    netProbe: { probe: async () => "silent" },
+    healthPort: 10_256,
+    placesOf: () => ({ podCidrs: ["10.9.2.0/24"], addresses: ["172.30.0.2"], endpoints: [] }),
+    resetAfterMs: 8_000,
+    apiAddresses: () => ["10.96.0.1"],
+  });
+  const resetAt = async (silentMs: number): Promise<readonly (readonly string[])[]> => {
+    resetter.update(new Map([["n2", silentMs]]), scope);
+    await clock.advance(500);
+    return [Array.from(table.matchAll(/999 \. (\S+) \. 80/g), (match) => match[1] ?? ""), [...challenged]];
+  };
+
+  expect(await resetAt(2_500)).toEqual([[], []]);
+  expect(await resetAt(3_000)).toEqual([["172.30.0.2"], ["10.96.0.1"]]);
+  expect(await resetAt(8_000)).toEqual([
+    ["172.30.0.2", "10.9.2.7"],
+    ["10.96.0.1", "10.9.2.7"],
+  ]);
   await scope.stop();
 });

@@ -25,6 +25,7 @@ import {
   challengePausesMs,
   connectedEndpointsMax,
   hostProbeEveryMs,
+  resetApiAfterMs,
   resetConnectionsMax,
   resetRetryMs,
 } from "./limits.ts";
@@ -40,6 +41,8 @@ export type ResetterWorld = {
   /** Undefined for a Node that has been deleted. */
   readonly placesOf: (node: string) => NodePlaces | undefined;
   readonly resetAfterMs: number;
+  /** The cluster IPs of the Service `kubernetes`. */
+  readonly apiAddresses?: () => readonly string[];
 };
 
 /** One uninterrupted silence of a node. */
@@ -47,6 +50,8 @@ type Loss = {
   readonly node: string;
   readonly places: NodePlaces;
   phase: "silent" | "due" | "lost" | "returned";
+  /** Of the earlier reset of the connections to the API, while the phase is `silent`. */
+  apiReset: "waiting" | "due" | "done";
   readonly connections: LostConnection[];
   /** The machine's addresses whose connections are spared, and when each last accepted one. */
   readonly liveHosts: Map<string, number>;
@@ -84,6 +89,7 @@ export class ConnectionResetter {
       if (silentMs === 0) continue;
       const loss = this.#current.get(node) ?? this.#begin(node);
       if (loss !== undefined) this.#probeHosts(loss, scope);
+      if (loss?.apiReset === "waiting" && silentMs >= resetApiAfterMs) loss.apiReset = "due";
       if (loss?.phase === "silent" && silentMs >= this.#world.resetAfterMs) loss.phase = "due";
     }
     const hasWork = this.#isTableStale || this.#current.size + this.#returned.size > 0;
@@ -107,6 +113,7 @@ export class ConnectionResetter {
       node,
       places,
       phase: "silent",
+      apiReset: "waiting",
       connections: [],
       liveHosts: new Map(),
       hostsProbedMs: -Infinity,
@@ -155,6 +162,7 @@ export class ConnectionResetter {
 
   async #work(scope: Scope): Promise<void> {
     try {
+      await this.#findApiConnections();
       await this.#findConnections();
       await this.#writeTable();
       for (const loss of [...this.#current.values(), ...this.#returned]) await this.#challengeIfDue(loss, scope);
@@ -171,19 +179,39 @@ export class ConnectionResetter {
     }
   }
 
+  async #findApiConnections(): Promise<void> {
+    const addresses = this.#world.apiAddresses?.() ?? [];
+    const isDue = ({ apiReset, phase }: Loss): boolean => apiReset === "due" && phase === "silent";
+    const due = [...this.#current.values()].filter(isDue);
+    if (due.length === 0 || addresses.length === 0) return;
+    const listing = await this.#listConnections(due.map(({ places }) => places));
+    const stillDue = new Map(due.filter(isDue).map((loss) => [loss, loss.places]));
+    for (const [{ connections }, connection] of lostConnectionsIn(listing, stillDue)) {
+      const isToApi = addresses.includes(connection.survivor.peer.address);
+      if (isToApi && connections.length < resetConnectionsMax) connections.push(connection);
+    }
+    for (const loss of stillDue.keys()) loss.apiReset = "done";
+    this.#isTableStale = true;
+  }
+
   async #findConnections(): Promise<void> {
     const due = [...this.#current.values()].filter(({ phase }) => phase === "due");
     if (due.length === 0) return;
     const listing = await this.#listConnections(due.map(({ places }) => places));
     // A node may have answered meanwhile.
     const stillDue = new Map(due.filter(({ phase }) => phase === "due").map((loss) => [loss, loss.places]));
+    // A connection to the API that has not ended yet is listed again.
+    const known = new Set([...stillDue.keys()].flatMap(({ connections }) => connections.map(keyOfConnection)));
     for (const [{ connections }, connection] of lostConnectionsIn(listing, stillDue))
-      if (connections.length < resetConnectionsMax) connections.push(connection);
+      if (!known.has(keyOfConnection(connection)) && connections.length < resetConnectionsMax)
+        connections.push(connection);
     for (const loss of stillDue.keys()) {
       const fields = { node: loss.node, connections: resetOf(loss).length };
       this.#world.telemetry.logger.log("warn", "a node stays unreachable; resetting the connections with it", fields);
       this.#counter.add(fields.connections);
       loss.phase = "lost";
+      loss.challenges = 0;
+      loss.pauseEndsMs = 0;
       this.#isTableStale = true;
     }
   }
@@ -222,10 +250,14 @@ export class ConnectionResetter {
     loss.pauseEndsMs = clock.monoMs() + pauseMs;
     for (let from = 0; from < connections.length && loss.phase === phase && !scope.stopped; from += challengeBatchMax) {
       const batch = connections.slice(from, from + challengeBatchMax);
-      tcpChallenges.send(batch.map(({ survivor, lost }) => challengeOf(phase === "lost" ? survivor : lost)));
+      tcpChallenges.send(batch.map(({ survivor, lost }) => challengeOf(phase === "returned" ? lost : survivor)));
       await scope.sleep(1);
     }
   }
+}
+
+function keyOfConnection({ survivor }: LostConnection): string {
+  return JSON.stringify(survivor);
 }
 
 /** The connections that are not spared. */

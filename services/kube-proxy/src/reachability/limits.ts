@@ -27,6 +27,11 @@ export const reportAfterMs = 4_000;
 export const resetAfterMsDefault = 8_000;
 /** A node is unreachable after 2 s, and then needs a moment to show that its traffic still flows. */
 export const resetAfterMsMin = 3_000;
+/**
+ * Connections to the API's Service are reset this early. Its clients reconnect without harm, and client-go's leader election
+ * would otherwise wait for its request while the lost leader's Lease is already free.
+ */
+export const resetApiAfterMs = resetAfterMsMin;
 /** How often the own addresses of a silent node get a TCP connection attempt. */
 export const hostProbeEveryMs = 1_000;
 /** Connections to one node that are reset; further ones are left to their own timeouts. */

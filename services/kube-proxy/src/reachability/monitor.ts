@@ -64,7 +64,12 @@ export class NodeMonitor {
       onConfirmed: (names) => verdicts.confirm(names),
     });
     if (tcpChallenges !== undefined && resetAfterMs > 0)
-      this.#resetter = new ConnectionResetter({ ...world, tcpChallenges, placesOf: (name) => this.#placesOf(name) });
+      this.#resetter = new ConnectionResetter({
+        ...world,
+        tcpChallenges,
+        placesOf: (name) => this.#placesOf(name),
+        apiAddresses: () => view.informers.services.get("default/kubernetes")?.spec?.clusterIPs ?? [],
+      });
   }
 
   /**
