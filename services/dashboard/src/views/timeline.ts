@@ -25,7 +25,9 @@ const shown: ReadonlySet<string> = new Set([
   ...["deployments.apps", "replicasets.apps", "statefulsets.apps", "daemonsets.apps"],
   ...["cronjobs.batch", "jobs.batch", "pods", "nodes"],
 ]);
-const marksMax = 1_000;
+/** Most changes of a large command are to objects that have no row, and must not hide the earlier marks. */
+const changesReadMax = 10_000;
+const eventsReadMax = 1_000;
 
 export const timeline: Operation<Parameters, Timeline> = async (context, { at, spanMs, target, ...scope }) => {
   const { user } = context;
@@ -77,8 +79,8 @@ export const timeline: Operation<Parameters, Timeline> = async (context, { at, s
     };
     if (read <= timelineRecordsMax) await Promise.all(kinds.map((kind) => recordsOf(kind).catch(noteWithheld)));
     const [changes, events] = await Promise.all([
-      latestItems<Change>(api, "changes", { ...range, limit: marksMax }),
-      latestItems<PastEvent>(api, "events", { ...range, limit: marksMax }),
+      latestItems<Change>(api, "changes", { ...range, limit: changesReadMax }),
+      latestItems<PastEvent>(api, "events", { ...range, limit: eventsReadMax }),
     ]);
     for (const change of changes) lanes.addChange(change);
     for (const event of events) lanes.addEvent(event);
