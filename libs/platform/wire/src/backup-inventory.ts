@@ -22,6 +22,8 @@ export type BackupPlace = {
 };
 
 export type BackupInventory = {
+  /** The revision of the newest erasure, read before the listing. A copy from before that is listed. */
+  readonly lastErasure: number;
   readonly safetyCopies: readonly SafetyCopy[];
   readonly backups: readonly BackupPlace[];
 };

@@ -162,3 +162,23 @@ test("a restore goes on when the segments that it has listed are merged", async 
   location.fault = () => show(++requests < 5 ? listed : merged);
   expect(await restore(location)).toMatchObject({ state: store.stateAt(11), warnings: [] });
 });
+
+test("a Secret is never restored without the key that was new when it was written", async () => {
+  const cluster = new TestCluster();
+  let key = "old";
+  const manifest = async (): Promise<BackupManifest> => ({
+    createdAt: "2026-01-01T00:00:00Z",
+    version: "1",
+    cluster: { storeToken: "t" },
+    controlPlanes: [],
+    pki: { "encryption-config.json": key },
+  });
+  const machine = await cluster.started("a", { manifest });
+  await cluster.work(3, machine);
+  for (key of ["second", "third"]) {
+    cluster.store.write("/registry/secrets/default/db", key);
+    await cluster.tick(machine);
+    const { state, manifest: restored } = await restore(cluster.location);
+    expect([state["/registry/secrets/default/db"], restored?.pki]).toEqual([key, { "encryption-config.json": key }]);
+  }
+});

@@ -84,9 +84,18 @@ export class MetaWriter {
     if (lineage !== undefined && lineage.id !== written.meta.record.storeId) return true;
     const nowMs = this.#options.clock.monoMs();
     if (nowMs - this.#manifestCheckedAtMs < manifestEveryMs) return false;
-    if (manifestVersionOf(written.meta.manifest) !== manifestVersionOf(await this.#options.manifest?.())) return true;
+    if (await this.hasNewKeys()) return true;
     this.#manifestCheckedAtMs = nowMs;
     return false;
+  }
+
+  /** Whether the cluster's settings or keys have changed since the last meta file. */
+  async hasNewKeys(): Promise<boolean> {
+    const written = this.#written;
+    return (
+      written !== undefined &&
+      manifestVersionOf(written.meta.manifest) !== manifestVersionOf(await this.#options.manifest?.())
+    );
   }
 
   /** `name.timeMs` is a time at which the store had no revision after the position. */

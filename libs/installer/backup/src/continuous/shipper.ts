@@ -15,6 +15,8 @@ import { type RevisionTime, ObservedTimes } from "./observed-times.ts";
 import { Standby } from "./standby.ts";
 import { isStray } from "./timelines.ts";
 
+const secretsPrefix = "/registry/secrets/";
+
 export type ShipperOptions = MetaWriterOptions & {
   /** Seven random hexadecimal digits. */
   readonly id: string;
@@ -155,8 +157,11 @@ export class Shipper {
       return true;
     }
     let position = this.#advance(known, confirmedBy(answer, known));
-    // No segment with the new clock's times may precede the meta file that states the jump.
-    if (this.metas.hasUnwrittenJump) {
+    // No segment may precede the meta file that states the jump of its clock, or has the key of its Secrets.
+    const hasSecrets = answer.revisions.some(({ events }) =>
+      events.some((event) => keyOf(event).startsWith(secretsPrefix)),
+    );
+    if (this.metas.hasUnwrittenJump || (hasSecrets && (await this.metas.hasNewKeys()))) {
       await this.#writeMeta(position, Math.min(position.timeMs, wallMs));
       this.metas.markStale();
     }

@@ -31,6 +31,7 @@ export function keepBackupInventory(context: AgentContext): RunningTask | undefi
   // A listing of S3 costs money, so it is repeated only after a backup's run or a change of the settings.
   let listed: { readonly revisions: string; readonly backups: readonly BackupPlace[] } | undefined;
   const step = async (channel: RpcChannel, signal: AbortSignal): Promise<void> => {
+    const lastErasure = await lastErasureOf(channel);
     for (const copy of removableCopiesOf(files, settings.name))
       if (await isRemovalAsked(channel, copy)) rmSync(copy.path, { recursive: true, force: true });
     const { kvs } = await channel.unary(KV.Range, { key: backupKeys, rangeEnd: prefixEnd(backupKeys) }, storeCall);
@@ -40,7 +41,7 @@ export function keepBackupInventory(context: AgentContext): RunningTask | undefi
     const own = await placeOf({ kind: "local", path: defaultBackupDirectory(files) }, settings.name, signal);
     const configured = listed.backups.filter(({ location }) => location !== own.location);
     const backups = [own, ...configured, supersededStores(files, settings.name)];
-    const inventory: BackupInventory = { safetyCopies: safetyCopiesOf(files, settings.name), backups };
+    const inventory: BackupInventory = { lastErasure, safetyCopies: safetyCopiesOf(files, settings.name), backups };
     const value = utf8(JSON.stringify(inventory));
     const isPublished = kvs.some((kv) => equalBytes(kv.key, key) && equalBytes(kv.value, value));
     if (!isPublished) await channel.unary(KV.Put, { key, value }, storeCall);
@@ -88,6 +89,17 @@ function supersededStores({ root }: MachineFiles, machine: string): BackupPlace 
     .filter((name) => name.endsWith(".backup"))
     .map((name) => ({ name, atMs: Math.round(statSync(join(location, name)).mtimeMs) }));
   return { kind: "single", location, machine, files };
+}
+
+async function lastErasureOf(channel: RpcChannel): Promise<number> {
+  const key = utf8(erasuresPrefix);
+  const newestFirst = { sortTarget: etcdserverpb.SortTarget.MOD, sortOrder: etcdserverpb.SortOrder.DESCEND };
+  const { kvs } = await channel.unary(
+    KV.Range,
+    { key, rangeEnd: prefixEnd(key), ...newestFirst, limit: 1, keysOnly: true },
+    storeCall,
+  );
+  return kvs[0]?.modRevision ?? 0;
 }
 
 async function isRemovalAsked(channel: RpcChannel, copy: SafetyCopy): Promise<boolean> {

@@ -15,7 +15,7 @@ const machineReportAnnotation = "keelson.dev/machine-report";
  * Any of them may have a version of any object, whatever its age: an earlier object of the same name may have been lost in a
  * restore, or have expired from the history.
  */
-export async function publishedBackups({ store, objects }: Sources): Promise<BackupInventory> {
+export async function publishedBackups({ store, objects }: Sources): Promise<Omit<BackupInventory, "lastErasure">> {
   const { from, end } = prefixRange(backupInventoriesPrefix);
   // A machine that has left the cluster leaves its key behind.
   const inventories = (await store.range(from, end)).entries
@@ -30,10 +30,10 @@ export async function publishedBackups({ store, objects }: Sources): Promise<Bac
   };
 }
 
-/** The control planes that have not shown that they are without a safety copy. */
-export async function pendingRemovals(sources: Sources): Promise<readonly PendingPlace[]> {
+/** The control planes that have not shown that they are without a safety copy from before the erasure at `revision`. */
+export async function pendingRemovals(sources: Sources, revision: number): Promise<readonly PendingPlace[]> {
   // In this order, a control plane that publishes between the two reads is still seen by one of them.
-  const pending = [...(await withoutInventory(sources))];
+  const pending = [...(await withoutInventory(sources, revision))];
   for (const copy of (await publishedBackups(sources)).safetyCopies) {
     const { key, replacement } = removalOf(copy);
     const { entry } = await sources.store.get(erasuresPrefix + key);
@@ -48,7 +48,7 @@ export async function pendingRemovals(sources: Sources): Promise<readonly Pendin
 }
 
 /** A control plane or a standby has a store member of its Node's name. The Nodes of a fork or a recording have none. */
-async function withoutInventory({ store, objects }: Sources): Promise<readonly PendingPlace[]> {
+async function withoutInventory({ store, objects }: Sources, revision: number): Promise<readonly PendingPlace[]> {
   const machines = objects
     .cachedBelow(nodesPrefix)
     .filter(({ metadata }) => metadata.annotations?.[machineReportAnnotation] !== undefined);
@@ -59,8 +59,10 @@ async function withoutInventory({ store, objects }: Sources): Promise<readonly P
   const pending: PendingPlace[] = [];
   for (const { name } of members) {
     if (!machines.some(({ metadata }) => metadata.name === name)) continue;
-    if ((await store.get(backupInventoriesPrefix + name, { keysOnly: true })).entry !== undefined) continue;
-    const reason = "the machine has not listed them. It does so when it is upgraded and its agent runs";
+    const { entry } = await store.get(backupInventoriesPrefix + name);
+    if (entry !== undefined && inventoryIn(entry).lastErasure >= revision) continue;
+    const reason =
+      "the machine has not listed them since the erasure. It does so when it is upgraded and its agent runs";
     pending.push({ place: `the copies of the store on ${name}`, reason, isStuck: false });
   }
   return pending;

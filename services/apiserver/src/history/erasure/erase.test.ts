@@ -155,6 +155,7 @@ it("names the backups, also those older than the object, and waits for the remov
   await write("POST", secrets, { metadata: { name: "db" } });
   const files = [{ name: "old.enc", atMs: -3_600_000 }];
   const inventoryOf = (machine: string): BackupInventory => ({
+    lastErasure: 0,
     safetyCopies: files.map(({ name, atMs }) => ({ machine, path: `/copies/${name}`, atMs })),
     backups: [{ kind: "single", location: "/backups", machine, files }],
   });
@@ -168,7 +169,7 @@ it("names the backups, also those older than the object, and waits for the remov
   });
 });
 
-it("waits for a control plane that has published no inventory, and reports a copy that it lists late", async () => {
+it("waits for a control plane that has published no inventory since the erasure, and reports a copy that it lists late", async () => {
   const annotations = { "keelson.dev/machine-report": "{}" };
   for (const name of ["cp-1", "worker"]) await write("POST", "/api/v1/nodes", { metadata: { name, annotations } });
   Object.assign(test.store, { members: () => Promise.resolve([{ name: "cp-1" }, { name: "store-only" }]) });
@@ -177,8 +178,16 @@ it("waits for a control plane that has published no inventory, and reports a cop
   const ask = () => askHistory(test, `erasures?revision=${revision}`, { method: "POST" });
   expect(await ask()).toMatchObject({ pending: [{ place: "the copies of the store on cp-1", isStuck: false }] });
 
-  const inventory: BackupInventory = { safetyCopies: [{ machine: "cp-1", path: "/late.db", atMs: 1 }], backups: [] };
-  await test.store.create(`${backupInventoriesPrefix}cp-1`, utf8(JSON.stringify(inventory)));
+  const key = `${backupInventoriesPrefix}cp-1`;
+  const publish = async (inventory: BackupInventory): Promise<void> => {
+    const { entry } = await test.store.get(key);
+    const value = utf8(JSON.stringify(inventory));
+    await (entry === undefined ? test.store.create(key, value) : test.store.update(key, value, entry.modRevision));
+  };
+  await publish({ lastErasure: revision - 1, safetyCopies: [], backups: [] });
+  expect(await ask()).toMatchObject({ pending: [{ place: "the copies of the store on cp-1", isStuck: false }] });
+
+  await publish({ lastErasure: revision, safetyCopies: [{ machine: "cp-1", path: "/late.db", atMs: 1 }], backups: [] });
   expect(await ask()).toMatchObject({ pending: [{ place: "/late.db on cp-1", isStuck: true }] });
 });
 

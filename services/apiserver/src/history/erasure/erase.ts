@@ -41,7 +41,7 @@ export async function erase(request: HistoryRequest, parts: ErasureParts): Promi
 /** It changes nothing, but is a POST so that only those who may erase learn of members and their files. */
 async function pendingPlaces(request: HistoryRequest, revision: number): Promise<object> {
   const inStore = await historyClientOf(request.store).pendingErasure(revision);
-  return { pending: [...inStore, ...(await pendingRemovals(request))] };
+  return { pending: [...inStore, ...(await pendingRemovals(request, revision))] };
 }
 
 /** The version that this replaces is then an earlier one, and is erased with the others. */
