@@ -215,7 +215,16 @@ export const knownDifferences: readonly KnownDifference[] = [
 
 /** Why these two lines may differ, or undefined when they may not. */
 export function explain(name: string, etcd: string, keelson: string, version: EtcdVersion): string | undefined {
-  return knownDifferences.find(
+  return explainBy(knownDifferences, { name, etcd, keelson, version });
+}
+
+type Answers = Readonly<Record<"name" | "etcd" | "keelson", string>> & { readonly version: EtcdVersion };
+
+export function explainBy(
+  differences: readonly KnownDifference[],
+  { name, etcd, keelson, version }: Answers,
+): string | undefined {
+  return differences.find(
     (known) =>
       (known.before === undefined || older(version, known.before)) &&
       (known.from === undefined || !older(version, known.from)) &&

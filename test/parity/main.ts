@@ -4,6 +4,7 @@
 // `npm run parity -- kubectl` compares whole control planes: `kubectl/main.ts`.
 // `npm run parity -- workloads` compares whole clusters with real containers: `workloads/compare.ts`.
 // `npm run parity -- api` compares the API servers field by field: `api/main.ts`.
+// `npm run parity -- gateway` compares the JSON gateways: `gateway/main.ts`.
 // `npm run parity -- identity` compares whom certificates and headers name: `identity/main.ts`.
 // `npm run parity -- fields` counts the fields that those comparisons cover: `workloads/fields/main.ts`.
 //   --members 1|3     only this size        --seed N       another seed of the random programs
@@ -12,6 +13,7 @@
 import { parseArgs } from "node:util";
 import { compareApi } from "./api/main.ts";
 import { compareFlags } from "./flags/main.ts";
+import { printGateways } from "./gateway/main.ts";
 import { allGroups } from "./groups.ts";
 import { compareIdentities } from "./identity/main.ts";
 import { findEtcd } from "./servers.ts";
@@ -22,6 +24,7 @@ import { printFields } from "./workloads/fields/main.ts";
 
 if (process.argv[2] === "api") process.exit(await compareApi(process.argv.slice(3)));
 if (process.argv[2] === "flags") process.exit(await compareFlags(process.argv.slice(3)));
+if (process.argv[2] === "gateway") process.exit(await printGateways());
 if (process.argv[2] === "identity") process.exit(await compareIdentities(process.argv.slice(3)));
 if (process.argv[2] === "kubectl") process.exit(await compareKubectl(process.argv.slice(3)));
 if (process.argv[2] === "workloads") process.exit(await compareWorkloads(process.argv.slice(3)));

@@ -40,12 +40,15 @@ export function findEtcd(): string | undefined {
 export class Server {
   readonly kind: ServerKind;
   readonly directory: string;
+  /** The client URL of the first member. */
+  readonly url: string;
   /** One per member; requests of cases go to the first unless they say otherwise. */
   readonly channels: readonly RpcChannel[];
   readonly #processes: StoreMembers;
   #version: EtcdVersion | undefined;
 
-  private constructor(kind: ServerKind, directory: string, processes: StoreMembers) {
+  private constructor(kind: ServerKind, directory: string, processes: StoreMembers, url: string) {
+    this.url = url;
     this.kind = kind;
     this.directory = directory;
     this.#processes = processes;
@@ -65,7 +68,7 @@ export class Server {
     // Passwords are not what is compared: the cheapest hash will do.
     const launch = kind === "etcd" ? { command: [findEtcd() ?? "etcd"], flags: { "bcrypt-cost": "4" } } : {};
     for (const member of members) processes.spawn(member, { cluster: members, ...launch });
-    const server = new Server(kind, directory, processes);
+    const server = new Server(kind, directory, processes, `http://127.0.0.1:${base}`);
     try {
       await processes.ready(members, readyLimitMs, (member) => servesReads(processes.channel(member)));
       if (members.length > 1) await new Promise((resolve) => setTimeout(resolve, connectedMs));

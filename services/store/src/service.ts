@@ -208,7 +208,7 @@ function webHandlers(
 ): (secure: boolean) => HttpHandler {
   const { maxRequestBytes } = config;
   const pause = (): Promise<void> => new Promise((resolve) => clock.soon(resolve));
-  const gateway = config.jsonGateway ? createGateway({ registrations, maxRequestBytes, pause }) : undefined;
+  const gateway = config.jsonGateway ? createGateway({ registrations, maxRequestBytes, clock, pause }) : undefined;
   return (secure) => async (request, response) => {
     const verdict = checkWebRequest(request, config.web, secure);
     if (!verdict.allowed) {

@@ -47,7 +47,7 @@ export const groups: readonly Group[] = [
     name: "e2e-store",
     tier: "slow",
     include: [
-      "test/e2e/store-{client-proxies,etcdctl-check,fairness,filled-disk,import,log-files,repair-limits,replica,replica-link,slow-link,streaming}.test.ts",
+      "test/e2e/store-{client-proxies,etcdctl-check,fairness,filled-disk,gateway,import,log-files,repair-limits,replica,replica-link,slow-link,streaming}.test.ts",
       "test/e2e/lock-handovers.test.ts",
     ],
   },

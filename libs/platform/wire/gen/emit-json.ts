@@ -58,7 +58,7 @@ function emitEnum(definition: protobuf.Enum): string {
 }
 
 function kindOf(field: protobuf.Field): string {
-  if (isBigint(field)) return "bigint";
+  if (isBigint(field)) return field.type === "uint64" ? "biguint" : "bigint";
   if (isExactInt64(field)) return "exactInt64";
   if (field.resolvedType === null) return field.type;
   return field.resolvedType instanceof protobuf.Enum ? "enum" : "message";

@@ -21,6 +21,9 @@ export class WireError extends Error {
   }
 }
 
+/** The message may be well-formed, but exceeds `maxDepth`. */
+export class NestingError extends WireError {}
+
 export class ByteReader {
   readonly #bytes: Uint8Array;
   #at: number;
@@ -30,7 +33,7 @@ export class ByteReader {
   readonly depth: number;
 
   constructor(bytes: Uint8Array, start = 0, end = bytes.length, depth = 0) {
-    if (depth > maxDepth) throw new WireError(`nested deeper than ${maxDepth}`);
+    if (depth > maxDepth) throw new NestingError(`nested deeper than ${maxDepth}`);
     this.#bytes = bytes;
     this.#at = start;
     this.end = end;

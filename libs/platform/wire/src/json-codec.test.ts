@@ -24,6 +24,7 @@ function scalarOf(field: JsonField, depth: number): fc.Arbitrary<unknown> {
     case "string":
       return fc.string({ minLength: 1 });
     case "bigint":
+    case "biguint":
       return fc.bigInt({ min: 1n, max: 2n ** 63n - 1n });
     case "exactInt64":
       return fc.oneof(fc.integer({ min: 1 }), fc.bigInt({ min: 2n ** 53n, max: 2n ** 63n - 1n }));

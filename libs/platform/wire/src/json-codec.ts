@@ -1,14 +1,14 @@
 // The JSON form of the etcd messages, as etcd's HTTP gateway reads and writes it: proto field names, 64-bit numbers as
 // strings, bytes as base64, enums by name, unset fields left out; read, names may also be lowerCamelCase, numbers bare,
 // enums numbers, and unknown fields are passed over. Bounded in depth; a JsonError says what cannot be read.
-import { decodeBase64, encodeBase64 } from "@keelson/base";
+import { decodeBase64, encodeBase64, messageOf } from "@keelson/base";
 import { maxDepth, saturate } from "./byte-reader.ts";
 import { jsonEnums, jsonMessages } from "./gen/json-table.ts";
 
 export type JsonField = {
   readonly name: string;
   readonly property: string;
-  /** A proto type, `bigint` or `exactInt64` for 64-bit identifiers, `enum` or `message`. */
+  /** A proto type, `bigint`, `biguint` or `exactInt64` for 64-bit identifiers, `enum` or `message`. */
   readonly kind: string;
   /** Of an enum or a message: which. */
   readonly of?: string;
@@ -115,6 +115,7 @@ function toScalar(field: JsonField, value: unknown): unknown {
     case "bytes":
       return encodeBase64(value as Uint8Array);
     case "bigint":
+    case "biguint":
     case "exactInt64":
     case "int64":
     case "uint64":
@@ -129,28 +130,45 @@ function nameOfValue(type: string, value: number): string | number {
   return Object.keys(names).find((name) => names[name] === value) ?? value;
 }
 
-/** Whole numbers beyond what a double holds come as bigints. */
 const parse = JSON.parse as (
   text: string,
   reviver: (key: string, value: unknown, context: { readonly source?: string }) => unknown,
 ) => unknown;
 
+/** Whole numbers come as bigints, since a double would round them. */
 function parseJson(text: string): unknown {
   try {
     return parse(text, (_key, value, { source }) =>
-      typeof value === "number" && !Number.isSafeInteger(value) && source !== undefined && /^-?\d+$/.test(source)
-        ? BigInt(source)
-        : value,
+      typeof value === "number" ? (wholeNumber(source) ?? value) : value,
     );
   } catch (error) {
-    throw new JsonError(error instanceof Error ? error.message : String(error));
+    // The reviver is applied recursively, and so overflows the stack.
+    throw error instanceof RangeError ? tooDeep() : new JsonError(messageOf(error));
   }
+}
+
+const numberLengthMax = 64;
+
+/** The exact value of a JSON number such as `100`, `1e2` or `100.0`. Undefined if it has a fraction, or is far beyond 64 bits. */
+function wholeNumber(text = ""): bigint | undefined {
+  const parts = text.length > numberLengthMax ? null : /^(-?(?:0|[1-9]\d*))(?:\.(\d+))?(?:e([+-]?\d+))?$/i.exec(text);
+  if (parts === null) return undefined;
+  const [, whole = "", fraction = "", exponent = "0"] = parts;
+  const shift = Number(exponent) - fraction.length;
+  if (Math.abs(shift) > numberLengthMax) return undefined;
+  const [digits, scale] = [BigInt(whole + fraction), 10n ** BigInt(Math.abs(shift))];
+  if (shift >= 0) return digits * scale;
+  return digits % scale === 0n ? digits / scale : undefined;
+}
+
+function tooDeep(): JsonError {
+  return new JsonError(`nested more than ${maxDepth} levels`);
 }
 
 function fromValue(type: string, json: unknown, depth: number): object {
   if (json === null || json === undefined) return {};
   if (typeof json !== "object" || Array.isArray(json)) throw new JsonError(`${type} must be a JSON object`);
-  if (depth >= maxDepth) throw new JsonError(`nested more than ${maxDepth} levels`);
+  if (depth >= maxDepth) throw tooDeep();
   const message: Record<string, unknown> = Object.create(null) as Record<string, unknown>;
   const fields = fieldsByName(type);
   const chosen = new Set<string>();
@@ -183,53 +201,43 @@ function fromScalar(field: JsonField, value: unknown, depth: number): unknown {
       if (typeof value !== "string") throw mismatch(field, "a string");
       return value;
     case "bigint":
+    case "biguint":
       return readInteger(field, value);
     case "exactInt64": {
-      const read = readInt64(field, value);
+      const read = readInteger(field, value);
       return Number.isSafeInteger(Number(read)) ? Number(read) : read;
     }
-    case "int64":
-      // As in the binary form. Clients send the largest int64 for "no limit".
-      return saturate(Number(readInt64(field, value)));
     default:
-      return readNumber(field, value);
+      // As in the binary form. Clients send the largest int64 for "no limit".
+      return saturate(Number(readInteger(field, value)));
   }
 }
 
 function readEnum(field: JsonField, value: unknown): number {
-  const known = typeof value === "string" ? (jsonEnums[field.of ?? ""] ?? {})[value] : value;
-  if (typeof known !== "number" || !Number.isSafeInteger(known)) throw mismatch(field, `one of ${field.of}`);
+  if (typeof value === "bigint") return Number(readInteger(field, value));
+  const values = jsonEnums[field.of ?? ""] ?? {};
+  const known = typeof value === "string" && Object.hasOwn(values, value) ? values[value] : undefined;
+  if (known === undefined) throw mismatch(field, `one of ${field.of}`);
   return known;
 }
 
+/** Either alphabet, padded or not. */
 function readBytes(field: JsonField, value: unknown): Uint8Array {
-  const read = typeof value === "string" ? decodeBase64(value) : undefined;
-  if (read === undefined) throw mismatch(field, "a base64 string");
+  if (typeof value !== "string") throw mismatch(field, "a base64 string");
+  const standard = /[+/]/.test(value) ? value : value.replaceAll("-", "+").replaceAll("_", "/");
+  const isUnpadded = !/[=\r\n]/.test(value) && value.length % 4 > 1;
+  const read = decodeBase64(isUnpadded ? standard.padEnd(Math.ceil(value.length / 4) * 4, "=") : standard);
   if (!read.ok) throw new JsonError(`illegal base64 data at input byte ${read.at}`);
   return read.bytes;
 }
 
-const int64Min = -(2n ** 63n);
-const uint64Max = 2n ** 64n - 1n;
-
 function readInteger(field: JsonField, value: unknown): bigint {
-  const text = typeof value === "string" || typeof value === "number" || typeof value === "bigint" ? String(value) : "";
-  // Twenty digits are more than 64 bits have.
-  if (!/^-?\d{1,20}$/.test(text)) throw mismatch(field, "a whole number");
-  const read = BigInt(text);
-  if (read < int64Min || read > uint64Max) throw mismatch(field, "a number of 64 bits");
-  return read;
-}
-
-function readInt64(field: JsonField, value: unknown): bigint {
-  const read = readInteger(field, value);
-  if (read !== BigInt.asIntN(64, read)) throw mismatch(field, "a signed number of 64 bits");
-  return read;
-}
-
-function readNumber(field: JsonField, value: unknown): number {
-  const read = Number(readInteger(field, value));
-  if (!Number.isSafeInteger(read)) throw mismatch(field, "a number of at most 53 bits");
+  const read = typeof value === "string" ? wholeNumber(value) : value;
+  if (typeof read !== "bigint") throw mismatch(field, "a whole number");
+  const bits = field.kind === "enum" || field.kind.endsWith("32") ? 32 : 64;
+  const isSigned = !field.kind.includes("uint");
+  if (read !== (isSigned ? BigInt.asIntN(bits, read) : BigInt.asUintN(bits, read)))
+    throw mismatch(field, `${isSigned ? "a signed" : "an unsigned"} number of ${bits} bits`);
   return read;
 }
 

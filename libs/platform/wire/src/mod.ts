@@ -1,6 +1,6 @@
 // The words of the wire: one namespace per proto package, each message a type and a codec of the same name,
 // each service a table of method descriptors.
-export { ByteReader, type ExactInt64, WireError } from "./byte-reader.ts";
+export { ByteReader, type ExactInt64, NestingError, WireError } from "./byte-reader.ts";
 export { ByteWriter } from "./byte-writer.ts";
 export * as authpb from "./gen/authpb.ts";
 export * as etcdserverpb from "./gen/etcdserverpb.ts";

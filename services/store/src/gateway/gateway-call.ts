@@ -1,9 +1,11 @@
 // Adapts an HTTP request to an RPC call context: its token, metadata and cancellation.
 import {
+  type Clock,
   type HttpRequest,
   type HttpResponse,
-  RpcError,
+  readRpcTimeout,
   type RpcCallContext,
+  RpcError,
   type RpcMetadata,
   rpcStatus,
 } from "@keelson/ports";
@@ -15,6 +17,7 @@ export class GatewayCall implements RpcCallContext {
   /** Always undefined: as in etcd, a client certificate does not authenticate a gateway request. */
   readonly peerCommonName = undefined;
   readonly bufferedBytesMax = gatewayAnswerBytesMax;
+  readonly #timeout: string | undefined;
   #cancelled = false;
   #closed = false;
   readonly #onCancel: (() => void)[] = [];
@@ -23,11 +26,8 @@ export class GatewayCall implements RpcCallContext {
   constructor(request: HttpRequest, response: HttpResponse) {
     this.metadata = metadataOf(request);
     this.peer = request.remoteAddress;
-    response.onClose(() => {
-      this.#cancelled = true;
-      for (const callback of this.#onCancel.splice(0)) callback();
-      this.close();
-    });
+    this.#timeout = request.headers["grpc-timeout"];
+    response.onClose(() => this.#cancel());
   }
 
   get cancelled(): boolean {
@@ -50,12 +50,27 @@ export class GatewayCall implements RpcCallContext {
     for (const callback of this.#onClose.splice(0)) callback();
   }
 
-  /** Rejects when the caller disconnects before the work is done. */
-  limited<T>(work: Promise<T>): Promise<T> {
-    const gone = new Promise<never>((_resolve, reject) => {
-      this.onCancel(() => reject(new RpcError(rpcStatus.canceled, "context canceled")));
-    });
-    return Promise.race([work, gone]);
+  /** Starts the work. Rejects if the caller disconnects, or its `Grpc-Timeout` passes, before that is done. */
+  limited<T>(clock: Clock, work: () => Promise<T>): Promise<T> {
+    const timeoutMs = readRpcTimeout(this.#timeout);
+    if (this.#timeout !== undefined && timeoutMs === undefined)
+      throw new RpcError(rpcStatus.invalidArgument, `invalid grpc-timeout: ${this.#timeout}`);
+    const ended = Promise.withResolvers<never>();
+    this.onCancel(() => ended.reject(new RpcError(rpcStatus.canceled, "context canceled")));
+    if (timeoutMs !== undefined) {
+      const timer = clock.after(timeoutMs, () => {
+        ended.reject(new RpcError(rpcStatus.deadlineExceeded, "context deadline exceeded"));
+        this.#cancel();
+      });
+      this.onClose(() => timer.cancel());
+    }
+    return Promise.race([work(), ended.promise]);
+  }
+
+  #cancel(): void {
+    this.#cancelled = true;
+    for (const callback of this.#onCancel.splice(0)) callback();
+    this.close();
   }
 }
 

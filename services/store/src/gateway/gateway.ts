@@ -3,14 +3,15 @@
 // Authorization header. As in etcd, a client certificate does not identify the user here.
 import { emptyBytes, strictText, utf8 } from "@keelson/base";
 import {
+  type Clock,
   type HttpHandler,
   type HttpRequest,
   type HttpResponse,
   RpcError,
-  RpcPieces,
-  rpcStatus,
   type RpcMethod,
+  RpcPieces,
   type RpcRegistration,
+  rpcStatus,
   type StreamHandler,
   type UnaryHandler,
 } from "@keelson/ports";
@@ -25,6 +26,7 @@ import { isWebSocketRequest, overWebSocket } from "./web-socket.ts";
 export type GatewayOptions = {
   readonly registrations: readonly RpcRegistration[];
   readonly maxRequestBytes: number;
+  readonly clock: Clock;
   /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
 };
@@ -66,10 +68,10 @@ export function createGateway(options: GatewayOptions) {
       }
       const answer = new ResponseWriter(response, headers, { collectsLines: response !== httpResponse });
       const call = new GatewayCall(request, response);
+      const ends = { call, answer, clock: options.clock, pause: options.pause };
       try {
-        if (codec.registration.kind === "unary")
-          await serveUnary(codec, await readText(request, bodyBytesMax), { call, answer, pause: options.pause });
-        else await serveStream(codec, requestTexts(codec, request, bodyBytesMax), { call, answer });
+        if (codec.registration.kind === "unary") await serveUnary(codec, await readText(request, bodyBytesMax), ends);
+        else await serveStream(codec, requestTexts(codec, request, bodyBytesMax), ends);
       } catch (error) {
         answer.fail(error);
       } finally {
@@ -78,8 +80,7 @@ export function createGateway(options: GatewayOptions) {
     };
 }
 
-type Ends = { readonly call: GatewayCall; readonly answer: ResponseWriter };
-type UnaryEnds = Ends & { readonly pause: () => Promise<void> };
+type Ends = Pick<GatewayOptions, "clock" | "pause"> & { readonly call: GatewayCall; readonly answer: ResponseWriter };
 
 /** Writes a call's response, as one body or as a stream of lines. */
 class ResponseWriter {
@@ -136,9 +137,9 @@ class ResponseWriter {
   }
 }
 
-async function serveUnary(codec: Codec, body: string, { call, answer, pause }: UnaryEnds): Promise<void> {
+async function serveUnary(codec: Codec, body: string, { call, answer, clock, pause }: Ends): Promise<void> {
   const handler = codec.registration.handler as unknown as UnaryHandler<unknown, unknown>;
-  const result = await call.limited(Promise.resolve(handler(codec.decode(body), call)));
+  const result = await call.limited(clock, () => handler(codec.decode(body), call));
   const message = codec.read(result instanceof RpcPieces ? await joined(result) : result);
   const pieces = messageToJsonPieces(codec.answers, message, gatewayPieceLength);
   const first = pieces.next();
@@ -159,7 +160,7 @@ async function* requestTexts(codec: Codec, request: HttpRequest, bytesMax: numbe
   else yield await readText(request, bytesMax);
 }
 
-async function serveStream(codec: Codec, texts: AsyncGenerator<string>, { call, answer }: Ends): Promise<void> {
+async function serveStream(codec: Codec, texts: AsyncGenerator<string>, { call, answer, clock }: Ends): Promise<void> {
   const handler = codec.registration.handler as unknown as StreamHandler<unknown, unknown>;
   // The first request is read before the response begins, so that an invalid one gets an error status.
   const first = await texts.next();
@@ -172,9 +173,10 @@ async function serveStream(codec: Codec, texts: AsyncGenerator<string>, { call, 
     send: (message: unknown) => answer.piece(`{"result":${messageToJson(codec.answers, codec.read(message))}}\n`),
     sendPieces: (message: RpcPieces) => sendInPieces(codec, message, { call, answer }),
     drained: () => answer.drained(),
-    flushHeaders: () => answer.begin(),
+    // A stream of requests gets its status with the first response, so that a failed keep-alive is not a 200.
+    flushHeaders: () => (codec.method.requestStream ? undefined : answer.begin()),
   };
-  await call.limited(handler(requests(), sink, call));
+  await call.limited(clock, () => handler(requests(), sink, call));
   answer.end();
 }
 

@@ -5,19 +5,21 @@ import type { Socket } from "node:net";
 import { messageOf } from "@keelson/base";
 import { errorCode, type MessageHead, type Stream } from "@keelson/http2";
 import {
-  RpcError,
-  RpcPieces,
-  rpcStatus,
   type Logger,
+  readRpcTimeout,
+  RpcError,
   type RpcListener,
   type RpcListenOptions,
   type RpcMethod,
+  RpcPieces,
   type RpcRegistration,
   type RpcServer,
+  rpcStatus,
   type RpcTraffic,
   type StreamHandler,
   type UnaryHandler,
 } from "@keelson/ports";
+import { NestingError } from "@keelson/wire";
 import type { ConnectionBudget } from "../node/connection-budget.ts";
 import { clientCertificateOf } from "../identity/client-certificate.ts";
 import { openAcceptor } from "./acceptor.ts";
@@ -36,7 +38,7 @@ import {
 import { PartialRequests } from "./partial-requests.ts";
 import { answerPlainly, createPlainHttpServer } from "./plain-http.ts";
 import { refuseOversized, ServerCall, type CallHost, type Route } from "./server-call.ts";
-import { readTimeout, statusOnly } from "./status.ts";
+import { statusOnly } from "./status.ts";
 
 type Method = RpcMethod<unknown, unknown>;
 type Serve = Pick<Route, "onMessage" | "onEnd"> & {
@@ -173,7 +175,7 @@ class GrpcServer implements RpcListener {
     const route: Route = {
       path,
       metadata: head.headers,
-      timeoutMs: readTimeout(head.headers["grpc-timeout"]),
+      timeoutMs: readRpcTimeout(head.headers["grpc-timeout"]),
       reading: {
         maxBytes: this.#options.maxRequestBytes + receiveHeadroomBytes,
         encoding: head.headers["grpc-encoding"],
@@ -340,6 +342,7 @@ function decode(method: Method, bytes: Uint8Array): unknown {
   try {
     return method.decodeRequest(bytes);
   } catch (error) {
+    if (error instanceof NestingError) throw new RpcError(rpcStatus.invalidArgument, `the request is ${error.problem}`);
     // grpc-go's messages, which differ for streaming calls.
     const streams = method.requestStream || method.responseStream;
     const what = streams ? "failed to unmarshal the received message" : "error unmarshalling request";

@@ -2,7 +2,6 @@
 import { tryDecodePercent } from "@keelson/base";
 import { HeaderList } from "@keelson/http2";
 import type { RpcStatusCode } from "@keelson/ports";
-import { timerMsMax } from "./limits.ts";
 
 export type CallStatus = { readonly code: RpcStatusCode; readonly details: string };
 
@@ -47,16 +46,6 @@ function encodeStatusText(text: string): string {
 /** Decodes `grpc-message`; invalid percent-encoding is left as it is. */
 export function decodeStatusText(encoded: string): string {
   return tryDecodePercent(encoded) ?? encoded;
-}
-
-const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 };
-
-/** `grpc-timeout` in ms; undefined when absent or malformed. */
-export function readTimeout(header: string | undefined): number | undefined {
-  if (header === undefined) return undefined;
-  const parts = /^(\d{1,8})([HMSmun])$/.exec(header);
-  if (parts === null) return undefined;
-  return Math.min(Math.ceil(Number(parts[1]) * (unitMs[parts[2] ?? ""] ?? 0)), timerMsMax);
 }
 
 /** `grpc-timeout` for so many ms: at most eight digits. */

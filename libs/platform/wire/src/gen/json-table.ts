@@ -49,8 +49,8 @@ export const jsonMessages: Readonly<Record<string, readonly JsonField[]>> = {
     { name: "prev_kv", property: "prevKv", kind: "message", of: "mvccpb.KeyValue" },
   ],
   "etcdserverpb.ResponseHeader": [
-    { name: "cluster_id", property: "clusterId", kind: "bigint" },
-    { name: "member_id", property: "memberId", kind: "bigint" },
+    { name: "cluster_id", property: "clusterId", kind: "biguint" },
+    { name: "member_id", property: "memberId", kind: "biguint" },
     { name: "revision", property: "revision", kind: "int64" },
     { name: "raft_term", property: "raftTerm", kind: "uint64" },
   ],
@@ -217,7 +217,7 @@ export const jsonMessages: Readonly<Record<string, readonly JsonField[]>> = {
     { name: "leases", property: "leases", kind: "message", of: "etcdserverpb.LeaseStatus", repeated: true },
   ],
   "etcdserverpb.Member": [
-    { name: "ID", property: "ID", kind: "bigint" },
+    { name: "ID", property: "ID", kind: "biguint" },
     { name: "name", property: "name", kind: "string" },
     { name: "peerURLs", property: "peerURLs", kind: "string", repeated: true },
     { name: "clientURLs", property: "clientURLs", kind: "string", repeated: true },
@@ -233,14 +233,14 @@ export const jsonMessages: Readonly<Record<string, readonly JsonField[]>> = {
     { name: "members", property: "members", kind: "message", of: "etcdserverpb.Member", repeated: true },
   ],
   "etcdserverpb.MemberRemoveRequest": [
-    { name: "ID", property: "ID", kind: "bigint" },
+    { name: "ID", property: "ID", kind: "biguint" },
   ],
   "etcdserverpb.MemberRemoveResponse": [
     { name: "header", property: "header", kind: "message", of: "etcdserverpb.ResponseHeader" },
     { name: "members", property: "members", kind: "message", of: "etcdserverpb.Member", repeated: true },
   ],
   "etcdserverpb.MemberUpdateRequest": [
-    { name: "ID", property: "ID", kind: "bigint" },
+    { name: "ID", property: "ID", kind: "biguint" },
     { name: "peerURLs", property: "peerURLs", kind: "string", repeated: true },
   ],
   "etcdserverpb.MemberUpdateResponse": [
@@ -255,7 +255,7 @@ export const jsonMessages: Readonly<Record<string, readonly JsonField[]>> = {
     { name: "members", property: "members", kind: "message", of: "etcdserverpb.Member", repeated: true },
   ],
   "etcdserverpb.MemberPromoteRequest": [
-    { name: "ID", property: "ID", kind: "bigint" },
+    { name: "ID", property: "ID", kind: "biguint" },
   ],
   "etcdserverpb.MemberPromoteResponse": [
     { name: "header", property: "header", kind: "message", of: "etcdserverpb.ResponseHeader" },
@@ -263,11 +263,11 @@ export const jsonMessages: Readonly<Record<string, readonly JsonField[]>> = {
   ],
   "etcdserverpb.AlarmRequest": [
     { name: "action", property: "action", kind: "enum", of: "etcdserverpb.AlarmRequest.AlarmAction" },
-    { name: "memberID", property: "memberID", kind: "bigint" },
+    { name: "memberID", property: "memberID", kind: "biguint" },
     { name: "alarm", property: "alarm", kind: "enum", of: "etcdserverpb.AlarmType" },
   ],
   "etcdserverpb.AlarmMember": [
-    { name: "memberID", property: "memberID", kind: "bigint" },
+    { name: "memberID", property: "memberID", kind: "biguint" },
     { name: "alarm", property: "alarm", kind: "enum", of: "etcdserverpb.AlarmType" },
   ],
   "etcdserverpb.AlarmResponse": [
@@ -285,7 +285,7 @@ export const jsonMessages: Readonly<Record<string, readonly JsonField[]>> = {
     { name: "header", property: "header", kind: "message", of: "etcdserverpb.ResponseHeader" },
     { name: "version", property: "version", kind: "string" },
     { name: "dbSize", property: "dbSize", kind: "int64" },
-    { name: "leader", property: "leader", kind: "bigint" },
+    { name: "leader", property: "leader", kind: "biguint" },
     { name: "raftIndex", property: "raftIndex", kind: "uint64" },
     { name: "raftTerm", property: "raftTerm", kind: "uint64" },
     { name: "raftAppliedIndex", property: "raftAppliedIndex", kind: "uint64" },
@@ -328,7 +328,7 @@ export const jsonMessages: Readonly<Record<string, readonly JsonField[]>> = {
     { name: "version", property: "version", kind: "string" },
   ],
   "etcdserverpb.MoveLeaderRequest": [
-    { name: "targetID", property: "targetID", kind: "bigint" },
+    { name: "targetID", property: "targetID", kind: "biguint" },
   ],
   "etcdserverpb.MoveLeaderResponse": [
     { name: "header", property: "header", kind: "message", of: "etcdserverpb.ResponseHeader" },
