@@ -1,7 +1,7 @@
 // Proves a relay's stream on a real NATS server: the settings that it refuses, what it says of lost messages, its lookups
 // by filter, and its consumer.
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { openMessageStream } from "@keelson/adapters/nats";
@@ -18,7 +18,9 @@ import { endProcess } from "../../harness/end-process.ts";
 import { freePorts } from "../../harness/free-ports.ts";
 import { reachable } from "./servers.ts";
 
-describe.skipIf(findNatsServer() === undefined)("a relay's stream", () => {
+const limits = "limits { max_request_batch: 100, duplicate_window: 2s }";
+
+describe.skipIf(findNatsServer() === undefined).each(["", limits])("a relay's stream, in JetStream { %s }", (own) => {
   const directory = mkdtempSync(join(tmpdir(), "keelson-relay-stream-"));
   let server: ChildProcess;
   let admin: NatsConnection;
@@ -26,7 +28,11 @@ describe.skipIf(findNatsServer() === undefined)("a relay's stream", () => {
 
   beforeAll(async () => {
     const [port = 0] = await freePorts(1);
-    server = spawn(findNatsServer() ?? "", natsCommand(port, directory).slice(1), { stdio: "ignore" });
+    const config = join(directory, "nats.conf");
+    writeFileSync(config, `jetstream { ${own} }`);
+    server = spawn(findNatsServer() ?? "", [...natsCommand(port, directory).slice(1), `--config=${config}`], {
+      stdio: "ignore",
+    });
     await reachable(port);
     admin = await connect({ servers: `127.0.0.1:${port}` });
     ({ streams } = await admin.jetstreamManager());

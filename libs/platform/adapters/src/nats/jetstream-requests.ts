@@ -19,9 +19,11 @@ const unavailableStatus = 503;
 export const errorCodes = {
   noPeers: 10005,
   noMessage: 10037,
+  invalidStream: 10052,
   noStream: 10059,
   wrongLastId: 10070,
   wrongLastSequence: 10071,
+  inactiveThresholdTooLong: 10153,
   idInProcess: 10158,
   wrongLastSequenceInFlight: 10164,
 } as const;

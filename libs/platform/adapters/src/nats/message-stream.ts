@@ -121,8 +121,10 @@ class NatsMessageStream implements MessageStream {
 
   async #create(subjects: string): Promise<Answer> {
     const { name, replicas = 1 } = this.#choice;
-    const limits = { max_bytes: newStreamBytesMax, duplicate_window: duplicateWindowNs };
-    const answer = await this.#callApi("CREATE", { name, subjects: [subjects], num_replicas: replicas, ...limits });
+    const config = { name, subjects: [subjects], num_replicas: replicas, max_bytes: newStreamBytesMax };
+    let answer = await this.#callApi("CREATE", { ...config, duplicate_window: duplicateWindowNs });
+    // The server may allow only a shorter window, which is then its default.
+    if (errorCodeIn(answer) === errorCodes.invalidStream) answer = await this.#callApi("CREATE", config);
     // The servers for the replicas may be starting.
     return succeeded(answer, `create the stream ${name}`, { mayRetry: errorCodeIn(answer) === errorCodes.noPeers });
   }

@@ -4,8 +4,8 @@
 import { emptyBytes, utf8 } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
 import type { Msg } from "nats";
-import { type JetStreamRequests, succeeded } from "./jetstream-requests.ts";
-import { replayPlaces, textOf } from "./message.ts";
+import { type Answer, errorCodeIn, errorCodes, type JetStreamRequests, succeeded } from "./jetstream-requests.ts";
+import { objectOf, replayPlaces, textOf } from "./message.ts";
 
 const batchMessagesMax = 256;
 /** A batch may exceed the largest message by this much. */
@@ -26,11 +26,16 @@ export async function* pullMessages(
   { stream, sequence }: Start,
   scope: Scope,
 ): AsyncGenerator<readonly Uint8Array[], void> {
-  const consumer = `${stream}.${await createConsumer(requests, { stream, sequence })}`;
+  const created = await createConsumer(requests, { stream, sequence });
+  const consumer = `${stream}.${textOf(created["name"])}`;
   const { link } = requests;
   const inbox = new Inbox(requests, scope);
-  const limits = { batch: batchMessagesMax, max_bytes: link.maxPayloadBytes + batchSpareBytes };
-  const request = utf8(JSON.stringify({ ...limits, expires: expiresMs * 1e6 }));
+  // The server's limits on requests are in the consumer's configuration.
+  const within = (limit: string, wanted: number): number =>
+    Math.min(wanted, Number(objectOf(created["config"])?.[limit]) || wanted);
+  const batch = within("max_batch", batchMessagesMax);
+  const bytes = within("max_bytes", link.maxPayloadBytes + batchSpareBytes);
+  const request = utf8(JSON.stringify({ batch, max_bytes: bytes, expires: within("max_expires", expiresMs * 1e6) }));
   const tell = (verb: string, body: Uint8Array): void => {
     if (link.client?.isClosed() === false && !link.client.isDraining())
       link.client.publish(`$JS.API.CONSUMER.${verb}.${consumer}`, body, { reply: inbox.subject });
@@ -39,7 +44,7 @@ export async function* pullMessages(
     for (let delivered = 0, due = 0; !scope.stopped;) {
       if (due === 0) {
         tell("MSG.NEXT", request);
-        due = batchMessagesMax;
+        due = batch;
       }
       const payloads: Uint8Array[] = [];
       const arrived = await inbox.take();
@@ -60,18 +65,21 @@ export async function* pullMessages(
   }
 }
 
-/** Resolves with its name. A server that has just lost a peer rejects consumers in many ways, so all may be retried. */
-async function createConsumer(requests: JetStreamRequests, { stream, sequence }: Start): Promise<string> {
+/** Resolves with its description. A server that has just lost a peer rejects consumers in many ways, so all may be retried. */
+async function createConsumer(requests: JetStreamRequests, { stream, sequence }: Start): Promise<Answer> {
   const config = {
     deliver_policy: "by_start_sequence",
     opt_start_seq: sequence,
     ack_policy: "none",
-    inactive_threshold: inactiveMs * 1e6,
     mem_storage: true,
     num_replicas: 1,
   };
-  const answer = await requests.callApi(`CONSUMER.CREATE.${stream}`, { stream_name: stream, config });
-  return textOf(succeeded(answer, "create a consumer", { mayRetry: true })["name"]);
+  const create = (more: object): Promise<Answer> =>
+    requests.callApi(`CONSUMER.CREATE.${stream}`, { stream_name: stream, config: { ...config, ...more } });
+  let answer = await create({ inactive_threshold: inactiveMs * 1e6 });
+  // The stream may allow only a shorter time, which is then its default.
+  if (errorCodeIn(answer) === errorCodes.inactiveThresholdTooLong) answer = await create({});
+  return succeeded(answer, "create a consumer", { mayRetry: true });
 }
 
 /** The messages that arrive on a subject of its own. */
