@@ -67,7 +67,7 @@ export function planHistory(view: ObjectView, request: HistoryRequest): History 
   const highest = revisions.at(-1)?.revision ?? 0;
   const equal = revisions.filter((revision) => sameJson(revision.data, data));
   const present = equal.find(({ revision }) => revision === highest) ?? equal.at(-1);
-  let hash = templateHash(template, request.collisionCount);
+  let hash = present === undefined ? hashFor(request, nameOf) : "";
   // The name can collide: a DaemonSet and a StatefulSet with one name, or two templates with one hash.
   for (let i = (request.collisionCount ?? 0) + 1; present === undefined && isTaken(hash); i++)
     hash = templateHash(template, i);
@@ -91,12 +91,21 @@ export function planHistory(view: ObjectView, request: HistoryRequest): History 
     });
   }
   return {
-    hash: present?.metadata.labels?.[request.hashLabel] ?? hash,
+    hash: present === undefined ? hash : (present.metadata.labels?.[request.hashLabel] ?? hashFor(request, nameOf)),
     name: current,
     revision: present?.revision === highest ? highest : nextInt64(highest),
     actions,
     revisions,
   };
+}
+
+/**
+ * A revision that was deleted comes back with the hash that its pods carry, so that they stay. It may have been made before
+ * the status had a collision count, or had the present one.
+ */
+function hashFor({ template, collisionCount, live }: HistoryRequest, nameOf: (hash: string) => string): string {
+  const earlier = [undefined, 0, collisionCount].map((count) => templateHash(template, count));
+  return earlier.find((hash) => live.has(hash) || live.has(nameOf(hash))) ?? templateHash(template, collisionCount);
 }
 
 /** The template that a revision keeps. */

@@ -72,3 +72,16 @@ it("a pod that its node refused is replaced after a pause", () => {
   expect(planFor(9)).toMatchObject({ steps: [], wakeAtMs: noon + 1000 });
   expect(planFor(10).steps.flat()).toMatchObject([{ verb: "delete", key: "a/web-0" }]);
 });
+
+it.each([undefined, 0])("a deleted revision from the collision count %s comes back under its pods' name", (count) => {
+  const revisionMade = (collisionCount: number | undefined, pods: readonly Pod[]) => {
+    const counted = { ...set, status: { replicas: 0, collisionCount } } as StatefulSet;
+    const view = tableView([counted, ...pods], { indexes: statefulSetController.indexes });
+    const [action] = planStatefulSet(view, "a/web", contextAt()).steps.flat();
+    return action?.verb === "create" ? action.object.metadata?.name : undefined;
+  };
+  const name = revisionMade(count, []) ?? "none";
+  const { metadata, ...rest } = pod(0, true);
+  const running = { ...rest, metadata: { ...metadata, labels: { app: "web", "controller-revision-hash": name } } };
+  expect(revisionMade(0, [running])).toBe(name);
+});
