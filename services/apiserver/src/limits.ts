@@ -183,8 +183,10 @@ export const watchListPieceBytes = 64 * 1024;
 export const admissionManifestsEveryMs = 2_000;
 /** Timeout of a call to the external signer of tokens. */
 export const signerTimeoutMs = 10_000;
-/** The pause after a failed call for its keys or metadata, and how many such calls the server makes before it fails to start. */
+/** The pause after a failed call for its keys. */
 export const signerRetryMs = 1_000;
-export const signerStartAttemptsMax = 60;
+/** The pause between attempts to reach it, and how long the server waits for it before it fails to start. */
+export const signerReconnectMs = 250;
+export const signerStartWaitMs = 60_000;
 /** Minimum interval between the fetches of its keys that tokens with an unknown key cause. */
 export const signerKeysEveryMs = 1_000;

@@ -3,6 +3,7 @@ import { generateKeyPairSync, sign } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { createGrpcServer } from "@keelson/adapters";
 import { createGrpcJsClient } from "@keelson/adapters/grpc-js";
 import { createJwtKeys } from "@keelson/adapters/tokens";
@@ -26,9 +27,8 @@ async function startSigner() {
   const signer = { keys: [first], current: first, header: {}, seconds: 7_200, fetches: 0 };
   const directory = mkdtempSync(join(tmpdir(), "signer-"));
   const address = `unix:${join(directory, "socket")}`;
-  const listener = await createGrpcServer(silentTelemetry).listen(
-    { address, tls: undefined, maxRequestBytes: 65_536 },
-    [
+  const listen = () =>
+    createGrpcServer(silentTelemetry).listen({ address, tls: undefined, maxRequestBytes: 65_536 }, [
       unary(ExternalJWTSigner.Metadata, async () => ({ maxTokenExpirationSeconds: signer.seconds })),
       unary(ExternalJWTSigner.FetchKeys, async () => {
         signer.fetches++;
@@ -43,8 +43,13 @@ async function startSigner() {
           signature: sign("sha256", Buffer.from(`${header}.${request.claims}`), key).toString("base64url"),
         };
       }),
-    ],
-  );
+    ]);
+  let listener = await listen();
+  const restart = async (meanwhile: () => Promise<void>): Promise<void> => {
+    await listener.close(0);
+    await meanwhile();
+    listener = await listen();
+  };
   const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
   const { scope, telemetry } = testWorld(clock);
   const channel = createGrpcJsClient().connect(address, undefined);
@@ -61,7 +66,7 @@ async function startSigner() {
     parse: (pem: string) => createJwtKeys(undefined, [pem]),
   };
   const connect = (tokenSecondsMax = 2 ** 32) => connectSigner(parts, { issuers: ["cluster"], tokenSecondsMax });
-  return { signer, clock, connect };
+  return { signer, clock, connect, restart };
 }
 
 it("an external signer signs tokens, and every server follows the rotation of its keys", async () => {
@@ -138,4 +143,25 @@ it("the signer limits the lifetime of tokens", async () => {
   await expect(connect(7_201)).rejects.toThrow("--service-account-max-token-expiration");
   signer.seconds = 599;
   await expect(connect()).rejects.toThrow("600 are needed");
+});
+
+it("a token waits for a signer that restarts, but not for ever", async () => {
+  const { clock, connect, restart } = await startSigner();
+  const { tokenKeys } = await connect();
+  let outcome: string | undefined;
+  const request = (): void => {
+    outcome = undefined;
+    void tokenKeys.sign(claims).then(
+      () => (outcome = "signed"),
+      (error: Error) => (outcome = error.message),
+    );
+  };
+  /** A failed connection takes real time. */
+  const pass = async (ms: number): Promise<void> => {
+    for (const endMs = clock.monoMs() + ms; clock.monoMs() < endMs; await sleep(2)) await clock.advance(50);
+  };
+  const settled = () => expect.poll(() => clock.advance(50).then(() => outcome), { interval: 5, timeout: 20_000 });
+  await restart(() => (request(), pass(2_000)));
+  await settled().toBe("signed");
+  await restart(() => (request(), settled().toContain("the external signer failed")));
 });

@@ -23,8 +23,9 @@ import {
 import { ExternalJWTSigner } from "@keelson/wire/external";
 import {
   signerKeysEveryMs,
+  signerReconnectMs,
   signerRetryMs,
-  signerStartAttemptsMax,
+  signerStartWaitMs,
   signerTimeoutMs,
   tokenSecondsMax,
   tokenSecondsMin,
@@ -54,7 +55,11 @@ export async function connectSigner(
   parts: SignerParts,
   config: SignerConfig,
 ): Promise<{ readonly tokenKeys: TokenKeys; readonly tokenSecondsMax: number }> {
-  const seconds = await waitForLifetime(parts);
+  // The signer may start after this server.
+  const metadata = await whenAvailable(parts, signerStartWaitMs, () =>
+    call(parts.channel, ExternalJWTSigner.Metadata, {}),
+  );
+  const seconds = metadata.maxTokenExpirationSeconds;
   if (seconds < tokenSecondsMin)
     throw signerError(`allows tokens of ${seconds} seconds, and ${tokenSecondsMin} are needed`);
   const isLimited = config.tokenSecondsMax !== tokenSecondsMax;
@@ -66,14 +71,13 @@ export async function connectSigner(
   return { tokenKeys: signer, tokenSecondsMax: Math.min(config.tokenSecondsMax, seconds) };
 }
 
-/** The signer may start after this server. */
-async function waitForLifetime({ channel, scope }: SignerParts): Promise<number> {
-  for (let attempt = 1; ; attempt++) {
+/** Tries again while the signer cannot be reached. None of its calls has an effect. */
+async function whenAvailable<T>({ clock, scope }: SignerParts, waitMs: number, attempt: () => Promise<T>): Promise<T> {
+  for (const endMs = clock.monoMs() + waitMs; ; await scope.sleep(signerReconnectMs)) {
     try {
-      return (await call(channel, ExternalJWTSigner.Metadata, {})).maxTokenExpirationSeconds;
+      return await attempt();
     } catch (error) {
-      if (!(error instanceof AppError) || !error.retryable || attempt === signerStartAttemptsMax) throw error;
-      await scope.sleep(signerRetryMs);
+      if (!(error instanceof AppError) || !error.retryable || scope.stopped || clock.monoMs() >= endMs) throw error;
     }
   }
 }
@@ -101,8 +105,12 @@ class ExternalSigner implements TokenKeys {
     return { keys: await Promise.all(keys) };
   }
 
-  /** Returns only a token that a published key verifies. */
-  async sign(claims: Claims): Promise<string> {
+  /** Returns only a token that a published key verifies. Waits for a signer that restarts. */
+  sign(claims: Claims): Promise<string> {
+    return whenAvailable(this.#parts, signerTimeoutMs, () => this.#sign(claims));
+  }
+
+  async #sign(claims: Claims): Promise<string> {
     const payload = encodeBase64Url(utf8(JSON.stringify(claims)));
     const { header, signature } = await call(this.#parts.channel, ExternalJWTSigner.Sign, { claims: payload });
     const { alg, kid, typ, ...others } = segmentOf(header);

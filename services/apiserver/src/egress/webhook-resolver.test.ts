@@ -73,3 +73,13 @@ it("Endpoints that a person wrote count, and without any the webhook cannot be a
   const refused = await post(`${core}/configmaps`, { metadata: { name: "a" } });
   expect(refused["message"]).toContain('no endpoints available for service "hook"');
 });
+
+it("an ExternalName Service needs no ports: the caller's is used", async () => {
+  await test.send({ method: "DELETE", path: `${core}/services/hook` });
+  await post(`${core}/services`, {
+    metadata: { name: "hook" },
+    spec: { type: "ExternalName", externalName: "hook.test" },
+  });
+  await post(`${core}/configmaps`, { metadata: { name: "a" } });
+  expect(asked.map(({ url }) => url)).toEqual(["https://hook.test:443"]);
+});

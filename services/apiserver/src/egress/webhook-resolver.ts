@@ -51,11 +51,11 @@ export class WebhookResolver {
     const service = await this.#lookup.get(`/registry/services/specs/${namespace}/${name}`);
     if (service === undefined) return none(`service ${JSON.stringify(name)} not found`);
     const spec = childAt(service, "spec");
-    const found = objectsAt(spec, "ports").find((one) => numberAt(one, "port") === port);
-    if (found === undefined) return none(`no service port ${port} found for service ${JSON.stringify(name)}`);
     const there = { ok: true as const, url, target, host: `${host}:${port}` };
     if (stringAt(spec, "type") === "ExternalName")
       return { ...there, connectTo: `https://${stringAt(spec, "externalName")}:${port}` };
+    const found = objectsAt(spec, "ports").find((one) => numberAt(one, "port") === port);
+    if (found === undefined) return none(`no service port ${port} found for service ${JSON.stringify(name)}`);
     const endpoints = endpointsOf(this.#objects, service, stringAt(found, "name")).filter((one) =>
       mayProxyTo(one.address),
     );
