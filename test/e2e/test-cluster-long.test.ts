@@ -298,7 +298,9 @@ describe("the commands", { timeout: longMs }, () => {
     expect((await run("kubeconfig")).out).toContain(cluster.token);
     expect((await run("tag", "empty")).out).toMatch(/^empty is revision \d+\n$/);
     await api.call("POST", "/api/v1/namespaces/default/configmaps", { metadata: { name: "made" } });
-    const file = (await run("save", join(home, "deep/cli.jsonl.gz"))).out.trim();
+    const saved = await run("save", join(home, "deep/cli.jsonl.gz"));
+    expect(saved).toMatchObject({ code: 0, err: "" });
+    const file = saved.out.trim();
     expect((await keelson("log", `--file=${file}`)).out).toContain("configmap/made");
     expect((await run("reset", "empty")).out).toMatch(/with 1 write\n$/);
     expect(await run("stop")).toEqual({ code: 0, out: "", err: "" });

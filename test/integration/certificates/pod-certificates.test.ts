@@ -161,3 +161,15 @@ test("a signer's trust bundle is written only with the attest verb, and holds on
     verdict(await as("system:serviceaccount:a:b", "system:serviceaccounts").list(resources.clustertrustbundles)),
   ).toBe("ok");
 });
+
+test("a certificate that is read late is refreshed at its beginRefreshAt", async () => {
+  const { startKubelet, decide, issued, pending } = await setUp();
+  const after = startKubelet();
+  await after(0);
+  await decide(await issued());
+  expect(await after(15 * minuteMs)).toHaveProperty("chain");
+  await after(4 * minuteMs);
+  expect(await pending()).toEqual([]);
+  await after(minuteMs + 1_000);
+  expect(await pending()).toHaveLength(1);
+});

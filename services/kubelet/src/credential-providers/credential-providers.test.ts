@@ -57,7 +57,7 @@ async function setUp(provider: object = {}, response: object = {}) {
     await readProviders(files, { config: "/providers", binDir: "/providers" }),
   );
   const users = async (image: string, pod = podOf("1")) =>
-    (await providers.lookUp(image, pod)).logins.map(({ username }) => username);
+    (await providers.lookUp(image, pod)).logins.map(({ credential }) => credential.username);
   return { clock, providers, requests, users };
 }
 
@@ -132,4 +132,12 @@ test.each([
   [{ tokenAttributes, apiVersion: `${apiVersion}beta1` }, "tokenAttributes needs the apiVersion"],
 ])("the provider %j is rejected", async (provider, message) => {
   await expect(setUp(provider)).rejects.toThrow(message);
+});
+
+test.each([
+  [{}, true],
+  [{ tokenAttributes }, false],
+])("the credentials of the provider %j are those of the node: %s", async (provider, isNodes) => {
+  const { providers } = await setUp(provider);
+  expect((await providers.lookUp("a.test/app", podOf("1", "a"))).logins).toMatchObject([{ isNodes }]);
 });

@@ -19,8 +19,14 @@ export type CredentialProvidersWorld = {
   readonly pods: () => readonly Pod[];
 };
 
+type ProvidedLogin = {
+  readonly credential: RegistryCredential;
+  /** The provider was not told of a service account, so every pod of the node would get it. */
+  readonly isNodes: boolean;
+};
+
 export type ProvidedCredentials = {
-  readonly logins: readonly RegistryCredential[];
+  readonly logins: readonly ProvidedLogin[];
   /** The names of the providers that failed. */
   readonly failed: readonly string[];
 };
@@ -43,7 +49,7 @@ export class CredentialProviders {
 
   async lookUp(image: string, pod: Pod): Promise<ProvidedCredentials> {
     const repository = repositoryOf(image);
-    const logins: RegistryCredential[] = [];
+    const logins: ProvidedLogin[] = [];
     const failed: string[] = [];
     for (const provider of this.#providers) {
       const { matchImages, name, token } = provider.config;
@@ -51,7 +57,8 @@ export class CredentialProviders {
       try {
         const identity = token && (await this.#identityOf(pod, token));
         if (identity === "ineligible") continue;
-        logins.push(...matchingCredentials(repository, await provider.credentials(repository, identity)));
+        const credentials = matchingCredentials(repository, await provider.credentials(repository, identity));
+        logins.push(...credentials.map((credential) => ({ credential, isNodes: identity === undefined })));
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
         this.#world.telemetry.logger.log("warn", "an image credential provider failed", {

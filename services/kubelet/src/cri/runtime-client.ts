@@ -198,12 +198,13 @@ export class RuntimeClient {
     return info["config"] ?? "";
   }
 
-  /** Pulls; resolves with the image's reference and size in bytes. */
+  /** Resolves with the image's reference and size. CRI-O chooses its signature policy by the sandbox's namespace. */
   async pull(
     image: string,
+    sandboxConfig: Init<criv1.PodSandboxConfig>,
     credential?: RegistryCredential,
   ): Promise<{ readonly imageRef: string; readonly sizeBytes: number }> {
-    const request = { image: { image }, ...(credential === undefined ? {} : { auth: credential }) };
+    const request = { image: { image }, sandboxConfig, ...(credential === undefined ? {} : { auth: credential }) };
     const pulled = await this.#call(ImageService.PullImage, request, pullCallTimeoutMs);
     const { image: found } = await this.#call(ImageService.ImageStatus, {
       image: { image: pulled.imageRef === "" ? image : pulled.imageRef },

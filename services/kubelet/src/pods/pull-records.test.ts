@@ -21,9 +21,12 @@ function createNode(...flags: readonly string[]) {
   const events: string[] = [];
   const { files } = createMemoryMachine();
   const node = { hasImage: false, isPublic: false, hangsAfterPull: false, pulls: 0 };
+  const sandboxes: unknown[] = [];
+  const provided: object[] = [];
   const runtime = {
     imageRef: async () => (node.hasImage ? "sha256:1" : undefined),
-    pull: async (_image: string, credential: RegistryCredential | undefined) => {
+    pull: async (_image: string, sandbox: unknown, credential: RegistryCredential | undefined) => {
+      sandboxes.push(sandbox);
       node.pulls++;
       if (!node.isPublic && credential?.password !== "right") throw new Error("401 Unauthorized");
       node.hasImage = true;
@@ -39,12 +42,17 @@ function createNode(...flags: readonly string[]) {
       ".dockerconfigjson": btoa(JSON.stringify({ auths: { "registry.example": { username: "u", password: name } } })),
     },
   });
-  /** Each call is a new kubelet. Returns the state of the image for a pod with these pull Secrets. */
+  let pods = 0;
+  /** Each call is a new kubelet, and a pod with a new service account. Returns the state of the image for a pod with these pull Secrets. */
   const start = async (policy: string, ...secrets: readonly string[]): Promise<string | undefined> => {
     const container = { name: "c", image };
     const pod: Pod = {
       metadata: { namespace: "d" },
-      spec: { containers: [container], imagePullSecrets: secrets.map((name) => ({ name })) },
+      spec: {
+        serviceAccountName: `account-${++pods}`,
+        containers: [container],
+        imagePullSecrets: secrets.map((name) => ({ name })),
+      },
     };
     let memory = pullStarted(newMemory(0), container);
     const world = {
@@ -65,11 +73,14 @@ function createNode(...flags: readonly string[]) {
       telemetry: silentTelemetry,
       events: { record: ({ reason }: EventNote) => events.push(reason) },
       pulls: new Semaphore(1),
+      credentialProviders: { lookUp: async () => ({ logins: provided, failed: [] }) },
+      sandboxes: { logRoot: "", dns: { servers: [], domain: "cluster.local" } },
       scope: { stopped: false },
       imageNameProblem: () => undefined,
     };
     const host = {
       pod,
+      runtimePod: () => ({ sandboxes: [] }),
       memory: () => memory,
       setMemory: (next: typeof memory) => (memory = next),
       wake: () => undefined,
@@ -78,7 +89,7 @@ function createNode(...flags: readonly string[]) {
     const state = memory.images.get("c");
     return state?.kind === "failed" ? state.reason : state?.kind;
   };
-  return { node, start, events, metrics };
+  return { node, start, events, metrics, sandboxes, provided };
 }
 
 test("a private image is used only by pods that could pull it", async () => {
@@ -93,6 +104,21 @@ test("a private image is used only by pods that could pull it", async () => {
     "ready",
     0,
   ]);
+});
+
+test("a pull names the pod's sandbox, by whose namespace CRI-O chooses a signature policy", async () => {
+  const { start, sandboxes } = createNode();
+  await start("Always", "right");
+  expect(sandboxes).toMatchObject([{ metadata: { namespace: "d" } }]);
+});
+
+test.each([
+  [true, "ready"],
+  [false, "ErrImageNeverPull"],
+])("a provider's credential is the node's: %s. Another service account then gets %s", async (isNodes, state) => {
+  const { start, provided } = createNode();
+  provided.push({ credential: { username: "u", password: "right" }, isNodes });
+  expect([await start("IfNotPresent"), await start("Never")]).toEqual(["ready", state]);
 });
 
 test("a loaded image, and one that anyone can pull, are for every pod", async () => {

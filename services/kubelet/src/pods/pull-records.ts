@@ -10,14 +10,14 @@ import { makeDirectories } from "../volumes/directories.ts";
 import { writeRecord } from "../volumes/write-record.ts";
 import { Semaphore } from "./semaphore.ts";
 
-/** What a pull succeeded with: one line of a record. Undefined: without credentials. */
+/** What a pull succeeded with: one line of a record. Undefined: without credentials, or with the node's. */
 export type Grant = string | undefined;
 
 export function secretGrant({ metadata }: Secret): string {
   return `secret ${metadata.uid}`;
 }
 
-/** For a credential provider, whose answer can depend on the pod's service account. */
+/** For a credential provider that was given the pod's service account. */
 export function providerGrant({ metadata, spec }: Pod): string {
   return `serviceaccount ${metadata.namespace}/${spec?.serviceAccountName}`;
 }

@@ -31,7 +31,8 @@ type State = {
   issued: Issued | undefined;
   /** The key for the next certificate, kept across failed requests because an RSA key takes seconds to generate. */
   next: Awaited<ReturnType<NewPodKey>> | undefined;
-  request: ObjectKey | undefined;
+  /** `sentMs` is monotonic. */
+  request: { readonly key: ObjectKey; readonly sentMs: number } | undefined;
   /** When to create or poll a request. */
   due: RefreshTime;
   problem: string;
@@ -85,14 +86,16 @@ export class PodCertificates {
     const { client, clock, newPodKey } = this.#world;
     if (newPodKey === undefined) return "this node cannot generate keys";
     state.next ??= await newPodKey(projection.keyType ?? "");
-    const found = state.request === undefined ? undefined : await client.get(type, state.request);
-    if (found === undefined || (!found.ok && found.status.code === 404)) {
-      state.request = keyOf(
-        objectOf(await client.create(type, await this.#requestFor(pod, projection, state.next.request))),
-      );
+    const { request } = state;
+    const found = request && (await client.get(type, request.key));
+    if (request === undefined || found === undefined || (!found.ok && found.status.code === 404)) {
+      const wanted = await this.#requestFor(pod, projection, state.next.request);
+      const sentMs = clock.monoMs();
+      state.request = { key: keyOf(objectOf(await client.create(type, wanted))), sentMs };
       return notIssued;
     }
-    const { conditions = [], certificateChain = "", beginRefreshAt, notAfter } = objectOf(found).status ?? {};
+    const { metadata, status } = objectOf(found);
+    const { conditions = [], certificateChain = "", beginRefreshAt, notAfter } = status ?? {};
     const decision = conditions.find((condition) => ["Issued", "Denied", "Failed"].includes(condition.type));
     if (decision === undefined) return notIssued;
     state.request = undefined;
@@ -107,8 +110,10 @@ export class PodCertificates {
       expiresMs: parseTime(notAfter) ?? 0,
     };
     state.next = undefined;
-    const issuedMs = parseTime(decision.lastTransitionTime) ?? clock.wallMs();
-    state.due = new RefreshTime(clock, Math.max(state.due.leftMs, (parseTime(beginRefreshAt) ?? 0) - issuedMs));
+    // The cluster's time, which this node's clock may not have. The answer may be read long after it was given.
+    const createdMs = parseTime(metadata.creationTimestamp) ?? 0;
+    const nowMs = Math.max(createdMs + clock.monoMs() - request.sentMs, parseTime(decision.lastTransitionTime) ?? 0);
+    state.due = new RefreshTime(clock, Math.max(state.due.leftMs, (parseTime(beginRefreshAt) ?? 0) - nowMs));
     return notIssued;
   }
 

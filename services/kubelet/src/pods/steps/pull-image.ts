@@ -1,13 +1,21 @@
 // Action: ensures that a container's image is present, according to its pull policy.
 import { type Container, type EventNote, jsonEqual, type Pod, type Secret } from "@keelson/api";
 import { must } from "@keelson/base";
-import { pullDone, pullFailed, registryCredentials, volumeImageName, type RegistryCredential } from "@keelson/pods";
+import {
+  pullDone,
+  pullFailed,
+  type RegistryCredential,
+  registryCredentials,
+  sandboxConfig,
+  volumeImageName,
+} from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-errors.ts";
 import type { RuntimeClient } from "../../cri/runtime-client.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
 import { note, spanOf } from "../pod-events.ts";
 import { type Grant, providerGrant, secretGrant } from "../pull-records.ts";
 import { fetchPullSecrets } from "./references.ts";
+import { hostIdsOf } from "./run-sandbox.ts";
 
 export async function pullImage(
   world: ExecutorWorld,
@@ -54,9 +62,20 @@ export async function pullImage(
               credential,
               grant: grantOf(credential, image, secrets),
             })),
-            ...(provided?.logins ?? []).map((credential) => ({ credential, grant: providerGrant(host.pod) })),
+            ...(provided?.logins ?? []).map(({ credential, isNodes }) => ({
+              credential,
+              grant: isNodes ? undefined : providerGrant(host.pod),
+            })),
           ];
-          const pull = () => pullWithCredentials(world.runtime, image, logins);
+          const attempt = host.runtimePod().sandboxes[0]?.attempt ?? 0;
+          const sandbox = sandboxConfig({
+            ...world.sandboxes,
+            pod: host.pod,
+            attempt,
+            hostIds: await hostIdsOf(world, host.pod),
+          });
+          const pull = () =>
+            pullWithCredentials((credential) => world.runtime.pull(image, sandbox, credential), logins);
           return {
             pulled: await (world.pullRecords?.recording({ image, hasCredentials: logins.length > 0 }, pull) ?? pull()),
             tookMs: world.clock.monoMs() - startedMs,
@@ -102,7 +121,7 @@ async function usableImage(
   return isUsable ? imageRef : undefined;
 }
 
-type Login = { readonly credential: RegistryCredential; readonly grant: string };
+type Login = { readonly credential: RegistryCredential; readonly grant: Grant };
 
 function grantOf(credential: RegistryCredential, image: string, secrets: readonly Secret[]): string {
   const holdsIt = (secret: Secret): boolean =>
@@ -112,15 +131,14 @@ function grantOf(credential: RegistryCredential, image: string, secrets: readonl
 
 /** Tries each credential in turn, and reports the last error. */
 async function pullWithCredentials(
-  runtime: RuntimeClient,
-  image: string,
+  pull: (credential: RegistryCredential | undefined) => ReturnType<RuntimeClient["pull"]>,
   [login, ...others]: readonly Login[],
 ): Promise<{ readonly imageRef: string; readonly sizeBytes: number; readonly grant: Grant }> {
   try {
-    return { ...(await runtime.pull(image, login?.credential)), grant: login?.grant };
+    return { ...(await pull(login?.credential)), grant: login?.grant };
   } catch (error) {
     if (others.length === 0) throw error;
-    return await pullWithCredentials(runtime, image, others);
+    return await pullWithCredentials(pull, others);
   }
 }
 
