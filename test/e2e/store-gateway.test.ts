@@ -1,6 +1,6 @@
 // Proves how the JSON gateway fails: without a leader, after a timeout, and on deep nesting, which gRPC rejects alike. Patroni,
 // which uses the gateway, keeps its lease while there is no leader.
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -59,7 +59,8 @@ describe.skipIf(!installed("etcdctl"))("the gateway of three members", { timeout
     expect(await post("lease/keepalive", '{"ID":7}')).toMatchObject({ status: 200, result: { TTL: "300" } });
   });
 
-  const canRunPatroni = installed("patroni") && postgresPrograms() !== undefined && process.getuid?.() === 0;
+  const canRunPatroni =
+    spawnSync("patroni", ["--version"]).status === 0 && postgresPrograms() !== undefined && process.getuid?.() === 0;
 
   test.skipIf(!canRunPatroni)("Patroni keeps its lease while there is no leader", async () => {
     const log = await startPatroni(new URL(cluster.url(0)).host);
