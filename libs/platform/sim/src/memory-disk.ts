@@ -23,8 +23,13 @@ export interface MemoryDisk extends Disk {
   holdSyncs(): () => void;
   /** Simulates a failed sync: written pages count as clean, but a crash shows that they never reached the disk. */
   forgetUnsynced(): void;
-  /** Corrupts one byte of a file. */
-  rot(path: string, offset: number): void;
+  /** Flips these bits of one byte of a file, by default all. */
+  rot(path: string, offset: number, bits?: number): void;
+  /** Truncates a file, also for those who have it open. */
+  cut(path: string, length: number): void;
+  /** Replaces a file at once and durably, or removes it. Those who have it open keep the old one. */
+  put(path: string, bytes: Uint8Array | undefined): void;
+  has(path: string): boolean;
   /**
    * Makes the next sync of a file under `directory` a lost or misdirected write: it reports success, but the data is
    * dropped or lands elsewhere in the file. That stays hidden until a crash empties the page cache. It takes effect
@@ -99,15 +104,17 @@ class InMemoryDisk implements MemoryDisk {
 
   async rename(from: string, to: string): Promise<void> {
     await Promise.resolve();
-    const content = this.#files.get(from);
-    if (content === undefined) throw new AppError("disk.not-found", `no such file: ${from}`);
-    this.#files.delete(from);
-    this.#files.set(to, content);
+    const moved = this.#atOrBelow(from);
+    if (moved.length === 0) throw new AppError("disk.not-found", `no such file: ${from}`);
+    for (const [path, content] of moved) {
+      this.#files.delete(path);
+      this.#files.set(to + path.slice(from.length), content);
+    }
   }
 
   async remove(path: string): Promise<void> {
     await Promise.resolve();
-    this.#files.delete(path);
+    for (const [file] of this.#atOrBelow(path)) this.#files.delete(file);
   }
 
   async syncDirectory(directory: string): Promise<void> {
@@ -154,12 +161,30 @@ class InMemoryDisk implements MemoryDisk {
     for (const content of this.#files.values()) content.dirty.clear();
   }
 
-  rot(path: string, offset: number): void {
+  rot(path: string, offset: number, bits = 0xff): void {
     const content = this.#files.get(path);
     if (content === undefined || offset >= content.bytes.length)
       throw new AppError("disk.not-found", `${path}:${offset}`);
-    content.bytes[offset] = (content.bytes[offset] as number) ^ 0xff;
+    content.bytes[offset] = (content.bytes[offset] as number) ^ bits;
     content.durable[offset] = content.bytes[offset] as number;
+  }
+
+  cut(path: string, length: number): void {
+    const content = this.#files.get(path);
+    if (content === undefined) throw new AppError("disk.not-found", `no such file: ${path}`);
+    truncate(content, length);
+  }
+
+  put(path: string, bytes: Uint8Array | undefined): void {
+    const content = bytes && { bytes: bytes.slice(), durable: bytes.slice(), dirty: new Set<number>() };
+    for (const names of [this.#files, this.#durableNames]) {
+      if (content === undefined) names.delete(path);
+      else names.set(path, content);
+    }
+  }
+
+  has(path: string): boolean {
+    return this.#files.has(path);
   }
 
   lieOnce(directory: string, how: "lost" | "misdirected", prng: Prng): void {
@@ -182,6 +207,10 @@ class InMemoryDisk implements MemoryDisk {
 
   paths(): string[] {
     return [...this.#files.keys()].sort();
+  }
+
+  #atOrBelow(path: string): [string, Content][] {
+    return [...this.#files].filter(([file]) => file === path || file.startsWith(`${path}/`));
   }
 
   #handle(content: Content): DiskFile {
@@ -221,9 +250,7 @@ class InMemoryDisk implements MemoryDisk {
       truncate: async (length) => {
         await Promise.resolve();
         alive();
-        content.bytes = resized(content.bytes, length);
-        content.durable = resized(content.durable, length);
-        for (const index of content.dirty) if (index * sector >= length) content.dirty.delete(index);
+        truncate(content, length);
       },
       size: async () => {
         await Promise.resolve();
@@ -261,6 +288,12 @@ class InMemoryDisk implements MemoryDisk {
     await this.#held;
     if (this.#syncFailure !== undefined) throw new AppError(this.#syncFailure, "sync failed");
   }
+}
+
+function truncate(content: Content, length: number): void {
+  content.bytes = resized(content.bytes, length);
+  content.durable = resized(content.durable, length);
+  for (const index of content.dirty) if (index * sector >= length) content.dirty.delete(index);
 }
 
 function grow(content: Content, length: number): void {

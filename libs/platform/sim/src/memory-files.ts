@@ -11,6 +11,9 @@ export class MemoryFiles implements StorageFiles {
   #earlier: ReadonlyMap<string, Uint8Array> = new Map();
   #holds = 0;
   readonly #torn = new WeakSet<Uint8Array>();
+  readonly #harmed = new WeakSet<Uint8Array>();
+  /** The files that were deleted behind their user's back. What it has open stays readable. */
+  readonly #deleted = new Set<string>();
   readonly #onChange: (undo: () => void) => void;
 
   constructor(onChange: (undo: () => void) => void) {
@@ -35,7 +38,11 @@ export class MemoryFiles implements StorageFiles {
     if (bytes === undefined) return undefined;
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     const read = (offset: number, length: number): Uint8Array => {
-      assert(this.#holds > 0 || this.#files.has(name), "a file is not read after its removal", { name });
+      assert(
+        this.#holds > 0 || this.#files.has(name) || this.#deleted.has(name),
+        "a file is not read after its removal",
+        { name },
+      );
       return bytes.subarray(offset, offset + length);
     };
     return { size: bytes.length, read, readU32: (offset) => view.getUint32(offset, true) };
@@ -48,6 +55,7 @@ export class MemoryFiles implements StorageFiles {
   }
 
   remove(name: string): void {
+    if (this.#deleted.delete(name) && !this.#files.has(name)) return;
     const bytes = must(this.#files.get(name), "a removed file exists");
     this.#onChange(() => void this.#files.set(name, bytes));
     this.#files.delete(name);
@@ -89,9 +97,36 @@ export class MemoryFiles implements StorageFiles {
   }
 
   /** Flips a bit of a file for good, as a faulty disk does. */
-  damage(name: string, prng: Prng): void {
+  flip(name: string, offset: number, bit: number): void {
     const bytes = must(this.#files.get(name), "a damaged file exists");
-    const at = prng.below(Math.max(1, bytes.length));
-    bytes[at] = (bytes[at] ?? 0) ^ (1 << prng.below(8));
+    bytes[offset] = (bytes[offset] ?? 0) ^ (1 << bit);
+    this.#harmed.add(bytes);
+  }
+
+  /** Truncates a file for good. Without `length` it is deleted. */
+  cut(name: string, length: number | undefined): void {
+    const bytes = length === undefined ? undefined : must(this.#files.get(name), "it exists").slice(0, length);
+    if (bytes === undefined) this.#deleted.add(name);
+    else this.#harmed.add(bytes);
+    const cut = (files: ReadonlyMap<string, Uint8Array>): Map<string, Uint8Array> => {
+      const left = new Map(files);
+      if (bytes === undefined) left.delete(name);
+      else if (left.has(name)) left.set(name, bytes);
+      return left;
+    };
+    this.#files = cut(this.#files);
+    this.#durable = cut(this.#durable);
+    this.#earlier = cut(this.#earlier);
+  }
+
+  /** True from `flip` or `cut` until its user has removed the file durably. */
+  isHarmed(name: string): boolean {
+    const versions = [this.#files, this.#durable].map((files) => files.get(name));
+    return this.#deleted.has(name) || versions.some((bytes) => bytes !== undefined && this.#harmed.has(bytes));
+  }
+
+  /** The files that a crash would leave for certain. */
+  get durable(): ReadonlyMap<string, Uint8Array> {
+    return this.#durable;
   }
 }

@@ -112,6 +112,23 @@ export class MemoryStorage implements OrderedStorage {
     return this.files.crash(prng);
   }
 
+  /** A storage of its own, with what a crash would leave of this one. */
+  durableCopy(): MemoryStorage {
+    const copy = new MemoryStorage();
+    copy.write(() => {
+      for (const [name, table] of this.#tables)
+        for (const { key, value } of table.durable) copy.table(name).put(key, value);
+      for (const [name, bytes] of this.files.durable) copy.files.create(name, [bytes]);
+    });
+    copy.beginFlush()();
+    return copy;
+  }
+
+  /** Every row that is durable. */
+  rowKeys(): { readonly table: string; readonly key: Uint8Array }[] {
+    return [...this.#tables].flatMap(([table, { durable }]) => durable.map(({ key }) => ({ table, key })));
+  }
+
   size(): { readonly totalBytes: number; readonly usedBytes: number } {
     let bytes = this.files.bytes + (this.#deferred?.bytes ?? 0);
     for (const table of this.#tables.values()) bytes += table.bytes;
@@ -175,6 +192,10 @@ class MemoryTable implements OrderedTable {
 
   entries(): readonly TableEntry[] {
     return [...this.#map.range(emptyBytes, undefined)].map(([key, value]) => ({ key, value }));
+  }
+
+  get durable(): readonly TableEntry[] {
+    return this.#durable;
   }
 
   markDurable(entries: readonly TableEntry[]): void {

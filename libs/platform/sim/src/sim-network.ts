@@ -86,6 +86,10 @@ export class SimNetwork {
     return close;
   }
 
+  closeConnectionsOf(listener: Listener): void {
+    for (const connection of this.#connections) if (connection.listener === listener) connection.close("down");
+  }
+
   /** `undefined`: nobody listens there. */
   listenerAt(address: string): Listener | undefined {
     return this.#listeners.get(address);
@@ -171,6 +175,7 @@ export class Connection {
   readonly #network: SimNetwork;
   readonly client: SimProcess;
   readonly server: SimProcess;
+  readonly listener: Listener;
   readonly http: HttpHandler | undefined;
   readonly #arrival = { up: 0, down: 0 };
   readonly #held: Record<Direction, InFlight[]> = { up: [], down: [] };
@@ -186,6 +191,7 @@ export class Connection {
     this.#network = network;
     this.client = client;
     this.server = server;
+    this.listener = listener;
     this.http = listener.http;
     const forget = [client.onEnd(() => this.#processEnded("up")), server.onEnd(() => this.#processEnded("down"))];
     this.#leave = () => forget.forEach((stop) => stop());

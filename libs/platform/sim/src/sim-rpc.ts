@@ -40,12 +40,15 @@ export function createSimRpcServer({ network, process }: SimRpcOptions): RpcServ
         throw new AppError("net.address-in-use", `${options.address} is taken`);
       }
       const byPath = new Map(registrations.map((registration) => [registration.method.path, registration]));
-      const close = network.listen(options.address, { process, options, registrations: byPath });
+      const listener = { process, options, registrations: byPath };
+      const close = network.listen(options.address, listener);
       return {
         address: options.address,
-        close: async () => {
+        close: async (graceMs) => {
           await Promise.resolve();
           close();
+          if (graceMs === 0) network.closeConnectionsOf(listener);
+          else process.wake("timer", graceMs, () => network.closeConnectionsOf(listener));
         },
       };
     },
