@@ -17,7 +17,7 @@ const ofStore: readonly string[] = [
   ...["follower delivered", "follower snapshot", "leaders", "auth turned on"],
   ...["member added", "member promoted", "member removed", "member left"],
   ...["archive scan", "archive revisions", "archive range", "archive thinned", "archive expired secret"],
-  ...["ended itself: disk.sync", "ended itself: wal.damaged"],
+  ...["ended itself: disk.sync", "repaired database", "repaired member"],
 ];
 
 const kinds = ["configmap", "deployment", "job", "namespace", "statefulset"];

@@ -27,7 +27,7 @@ const say = (line: string): void => void process.stdout.write(`${line}\n`);
 if (values.help) {
   say("npm run sim -- [--seed N]                    one seed: its log and counters; runs twice and compares traces");
   say("  --seeds K, --minutes M, --workers W         many seeds from N on, in W processes");
-  say("  --world NAME                                store (default), cluster, ledger, failover or recoveries");
+  say("  --world NAME                                store (default), damage, cluster, ledger, failover or recoveries");
   say("  --options JSON                              override the options that the seed generates");
   say("  --once, --first, --quiet                    no second run; stop at a violation; print only failures");
   say("  --log debug|info|warn                       cluster, ledger: include the services' logs");

@@ -30,6 +30,16 @@ const loaders = {
       missing: (counts) => missingDimensions("store", counts),
     };
   },
+  damage: async (): Promise<SimWorld> => {
+    const { runSeed } = await import("./store/run-seed.ts");
+    const { constantDamage } = await import("./store/corners.ts");
+    const { damageDimensions } = await import("./store/damage.ts");
+    return {
+      run: (seed, { narrowed, ...how }) =>
+        runSeed(seed, { ...how, change: (options) => ({ ...options, ...constantDamage, ...narrowed }) }),
+      missing: (counts) => damageDimensions.filter((name) => !counts.has(name)),
+    };
+  },
   cluster: async (): Promise<SimWorld> => {
     const { runClusterSeed } = await import("./cluster/run-cluster-seed.ts");
     return {

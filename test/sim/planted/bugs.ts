@@ -23,6 +23,7 @@ import { ledgerBugs } from "./ledger-bugs.ts";
 import { lifecycleBugs } from "./lifecycle-bugs.ts";
 import { logBugs } from "./log-bugs.ts";
 import type { PlantedBug } from "./planted-bug.ts";
+import { repairBugs } from "./repair-bugs.ts";
 
 const raft = "libs/store/raft/src";
 const driver = "libs/store/replication/src";
@@ -521,6 +522,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...storeBugs,
   ...archiveBugs,
   ...logBugs,
+  ...repairBugs,
   ...clusterBugs,
   ...failoverBugs,
   ...ledgerBugs,

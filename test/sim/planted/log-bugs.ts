@@ -29,15 +29,7 @@ export const logBugs: readonly PlantedBug[] = [
     file: `${log}/log-file.ts`,
     find: "crc32c(bytes, this.checksumSeedAt(slot), start, end) === this.checksumAt(slot)",
     replace: "true",
-    // One flipped bit in a file often misses the values that clients read before the member is replaced.
-    setting: [
-      {
-        file: "test/sim/store/damage.ts",
-        find: "files.damage(name, prng);",
-        replace: "for (let bit = 0; bit < 10; bit++) files.damage(name, prng);",
-      },
-    ],
-    narrow: damagedFiles,
+    narrow: { ...damagedFiles, damagedFiles: ["value"] },
     seed: 1,
   },
   {

@@ -46,7 +46,7 @@ function valueLeftOver(
   { disk, node, files: log }: Member,
 ): string | undefined {
   const files = disk.paths().flatMap((path) => (path.includes("/archive/") ? [text(disk.peek(path))] : []));
-  const logged = log.list().map((name) => text(log.open(name)?.read(0, Infinity) ?? none));
+  const logged = log?.list().map((name) => text(log.open(name)?.read(0, Infinity) ?? none)) ?? [];
   // A clock that was set back delays the expiry, and a hold may have been made without an answer.
   const hasHold = [...ledger.entries.values()].find(({ record }) =>
     text(record.events[0]?.key ?? none).includes("Holds"),
@@ -80,9 +80,10 @@ export function checkArchives(run: ArchiveRun, replay: Replay): string[] {
 function checkReach({ context, client, core }: ArchiveRun): string[] {
   const { options, counts } = context;
   const isOutOfSpace = options.faults.includes("disk-full") || options.quotaBytes > 0;
-  const hasLostDisk = counts.has("member removed") || counts.has("fault data-lost") || options.leaveMinorityDown;
+  const hasLostDisk = counts.has("member removed") || counts.has("repaired member") || options.leaveMinorityDown;
+  const isDamaged = client.hasDamaged || counts.keys().some((name) => name.startsWith("damage "));
   // A simulated failure of one sync drops the unsynced pages of every file.
-  if (client.hasDamaged || options.faults.includes("fsync-error") || hasLostDisk || isOutOfSpace) return [];
+  if (isDamaged || options.faults.includes("fsync-error") || hasLostDisk || isOutOfSpace) return [];
   const fromMax = options.archive === "whole" ? 1 : (client.held ?? Infinity);
   return core.flatMap(({ name, node }) => {
     const from = client.audited.get(name) ?? 0;

@@ -135,7 +135,7 @@ export const rollbacks: Corner = {
 
 /** Power losses tear the files of data/log, while compactions have them rewritten. */
 export const tornFiles: Corner = { ...crashes, compactEveryMs: 200, snapshotCount: 100, faultEveryMs: 600 };
-/** Bits flip in the files of data/log, while clients and watchers read them. */
+/** Files are damaged while clients and watchers read them, and nothing else goes wrong. */
 export const damagedFiles: Corner = {
   ...three,
   damagesFiles: true,
@@ -143,9 +143,11 @@ export const damagedFiles: Corner = {
   keys: 15,
   snapshotCount: 10,
   compactEveryMs: 0,
-  faults: ["log-rot"],
-  faultEveryMs: 600,
+  faults: [],
 };
+
+/** `--world damage`: files are damaged beside the seed's own faults. Its load is light, so that a seed is quick. */
+export const constantDamage: Corner = { damagesFiles: true, thinkMs: 50, clients: 4, watchers: 2, followers: 0 };
 
 /** The presets that any seed may pick. */
 export const corners: readonly Corner[] = [elections, crashes, deposed, disorder, snapshots, torn, slowReaders, leases];

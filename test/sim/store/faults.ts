@@ -4,6 +4,7 @@ import type { Prng } from "@keelson/base";
 import type { SimBusServers, SimNetwork } from "@keelson/sim";
 import type { SimContext } from "./context.ts";
 import { damage, type DamageKind } from "./damage.ts";
+import type { Ledger } from "./ledger.ts";
 import type { Member } from "./members.ts";
 import type { Operator } from "./operator.ts";
 import { damageKinds, type FaultKind } from "./options.ts";
@@ -14,7 +15,10 @@ export type FaultParts = {
   readonly members: readonly Member[];
   readonly bus: SimBusServers;
   readonly operator: Operator;
+  readonly ledger: Ledger;
 };
+
+const damageEveryMs = 1_000;
 
 export class Faults {
   readonly #parts: FaultParts;
@@ -27,6 +31,10 @@ export class Faults {
     this.#next();
     if (parts.context.options.busChaos > 0) this.#nextOfBus();
     if (parts.context.options.stepRows !== undefined) this.#nextWithinEntry();
+    if (parts.context.options.damagesFiles === true) {
+      this.#nextDamage();
+      this.#nextDuringRepair();
+    }
   }
 
   /** No more faults, and all present ones end. */
@@ -79,11 +87,11 @@ export class Faults {
 
   /** False when it cannot happen now. */
   #happens(kind: FaultKind, victim: Member, lengthMs: number): boolean {
-    const { operator, context, members } = this.#parts;
+    const { operator } = this.#parts;
     operator.look();
     if (isDamage(kind)) {
       const later = (delayMs: number, body: () => void): void => this.#later(delayMs, body);
-      return damage(kind, victim, { context, members, operator, prng: this.#prng, later });
+      return damage(kind, victim, { ...this.#parts, prng: this.#prng, later });
     }
     if (kind === "add-member") return operator.idle && operator.add();
     if (kind === "remove-member") return operator.idle && operator.remove();
@@ -235,6 +243,28 @@ export class Faults {
         this.#execute(kind, victim, 10 + this.#prng.float() * 300);
       }
       this.#nextWithinEntry();
+    });
+  }
+
+  #nextDamage(): void {
+    this.#later(-Math.log(1 - this.#prng.float()) * damageEveryMs, () => {
+      this.#inject("file-damage");
+      this.#nextDamage();
+    });
+  }
+
+  /** A repair is short, and its member does not count as up. So faults at random times would hardly ever hit one. */
+  #nextDuringRepair(): void {
+    const { context, members } = this.#parts;
+    this.#later(this.#prng.float() * 40, () => {
+      const repairing = members.find(({ isRepairing }) => isRepairing);
+      if (repairing !== undefined && this.#prng.chance(0.1)) {
+        const kind = this.#prng.pick(["file-damage", ...context.options.faults] as const);
+        const victim = this.#prng.chance(0.6) ? repairing : this.#prng.pick(members.filter(({ belongs }) => belongs));
+        context.story(`${kind} ${victim.name} during a repair`);
+        if (this.#happens(kind, victim, 10 + this.#prng.float() * 300)) context.count("fault during a repair");
+      }
+      this.#nextDuringRepair();
     });
   }
 

@@ -37,7 +37,7 @@ export class Ledger {
   }
 
   /** Looks at a member that has just started, and at everything it applies from now on. */
-  observe(name: string, node: StoreNode): void {
+  observe(name: string, node: StoreNode, { mayBeDamaged }: { readonly mayBeDamaged: boolean }): void {
     const { state, group, hub } = node;
     const publish = hub.publish.bind(hub);
     hub.publish = (results) => {
@@ -91,7 +91,9 @@ export class Ledger {
       if (applied > commitIndex && state.appliedTerm <= group.status().term)
         this.#context.reached("applied ahead of commit");
     };
-    for (const record of state.scanRevisions(Math.max(state.compactedRevision, 2), 1_000_000)) this.#take(name, record);
+    // Reading everything would find the damage that the member must find by itself.
+    const stored = mayBeDamaged ? [] : state.scanRevisions(Math.max(state.compactedRevision, 2), 1_000_000);
+    for (const record of stored) this.#take(name, record);
     look();
     node.events.onApplied(look);
     group.onStatus(({ role, term }) => {

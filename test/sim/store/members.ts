@@ -2,13 +2,12 @@
 // end and come back. What a machine keeps (disk, tables) outlives its processes.
 import { createHash } from "node:crypto";
 import { noCompression } from "@keelson/archive/testing";
-import { messageOf, text, utf8, type Prng } from "@keelson/base";
-import type { EventBus } from "@keelson/ports";
+import { AppError, messageOf, text, utf8, type Prng } from "@keelson/base";
+import { DamageError, type EventBus, type Logger } from "@keelson/ports";
 import { createScope, type Service } from "@keelson/process";
 import type { StoreNode } from "@keelson/service-store/member";
 import { createStoreService, parseStoreConfig, type StoreConfig, type StoreWorld } from "@keelson/service-store";
 import {
-  createMemoryDisk,
   createSimDisk,
   createSimNetProbe,
   createSimRpcClient,
@@ -17,7 +16,7 @@ import {
   type DiskCounts,
   type DiskConditions,
   type MemoryDisk,
-  MemoryStorage,
+  type MemoryStorage,
   type SimNetwork,
   SimProcess,
   silentTelemetry,
@@ -26,7 +25,10 @@ import { raftpb } from "@keelson/wire";
 import { type Addresses, addressesFile } from "./addresses.ts";
 import { archiveFlags } from "./archive-client.ts";
 import type { SimContext } from "./context.ts";
+import { withIndexDamage } from "./damaged-index.ts";
 import type { Ledger } from "./ledger.ts";
+import { MachineFiles } from "./machine-files.ts";
+import { PlantedDamage } from "./planted-damage.ts";
 import { checkRenewalWaits } from "./renewal-waits.ts";
 import { outdateStoreId } from "./stored-rows.ts";
 import { disturbTransfers } from "./transfer-faults.ts";
@@ -43,8 +45,10 @@ export type MemberParts = {
 
 export type MemberState = "up" | "starting" | "down" | "stopping";
 
-/** The error codes with which a member rejects data that it knows to be damaged. */
-const refusalsOfDamage = ["wal.damaged", "raft.peers-damaged", "raft.data-lost", "store.cannot-join"];
+/** The error codes with which a member ends that cannot begin to repair its damage, or has given up. */
+const damageCodes = /^(storage\.damaged|wal\.damaged|raft\.(data-lost|peers-damaged|state-mismatch)|store\.identity-)/;
+/** One damage can take two repairs, and the sixth repair shows a failing disk. */
+const damagesOfFailingDisk = 3;
 const clientPort = 2379;
 const peerPort = 2380;
 
@@ -53,8 +57,8 @@ export class Member {
   readonly number: number;
   readonly #parts: MemberParts;
   readonly #prng: Prng;
-  #disk = createMemoryDisk();
-  #storage = new MemoryStorage();
+  machine: MachineFiles;
+  damage = new PlantedDamage();
   readonly weather: DiskConditions;
   wallOffsetMs = 0;
   state: MemberState = "down";
@@ -62,21 +66,22 @@ export class Member {
   #process: SimProcess | undefined;
   #service: Service | undefined;
   #lives = 0;
+  hasServed = false;
+  /** The ID under which it last served. */
+  #id: bigint | undefined;
+  #highestApplied = 0;
+  /** From its announcement of a repair until that is done, or its process ends. */
+  isRepairing = false;
+  /** What it last said that a person should do about its damage. */
+  advice: string | undefined;
   /** It has served once, and has lost its power since: its machine gets another address. */
-  #hasServed = false;
   #moves = false;
   /** True when it is or should be a member. A spare machine is not, until the operator adds it. */
   belongs: boolean;
   /** Joins a cluster that exists; undefined: is one of the first members. */
   joins: readonly Member[] | undefined;
-  /** Its data is lost or damaged. It is not restarted until the operator replaces it. */
+  /** Its disk is gone. It is not restarted until the operator replaces it. */
   lost = false;
-  /** Its disk may hold damage: then its log may be refused. */
-  suspect = false;
-  /** It was started without the data that it had. */
-  forgot = false;
-  /** Bits of its data/log have flipped. */
-  hasDamagedFiles = false;
   readonly isReplica: boolean;
   /** It starts with --take-over. */
   takesOver = false;
@@ -86,6 +91,7 @@ export class Member {
     this.#parts = parts;
     this.number = number;
     this.name = `s${number}`;
+    this.machine = new MachineFiles(`/${this.name}`);
     this.belongs = number <= options.members;
     this.isReplica = number > options.members + options.spares;
     this.#prng = parts.context.prng.fork(this.name);
@@ -94,14 +100,14 @@ export class Member {
 
   /** Its data are all there, as far as anybody can tell. */
   get sound(): boolean {
-    return !this.lost && !this.suspect && !this.forgot && !this.hasDamagedFiles;
+    return !this.lost && !this.damage.has("record", "value", "database", "raft");
   }
 
   get disk(): MemoryDisk {
-    return this.#disk;
+    return this.machine.disk;
   }
-  get files(): MemoryStorage["files"] {
-    return this.#storage.files;
+  get files(): MemoryStorage["files"] | undefined {
+    return this.machine.database?.storage.files;
   }
   get logDirectory(): string {
     return `/${this.name}/wal`;
@@ -137,8 +143,7 @@ export class Member {
       host: this.name,
       number: this.number,
       wallOffsetMs: () => this.wallOffsetMs,
-      onUncaught: (_process, error) =>
-        this.#isOwnDamage(error) || context.violation(`${this.name}: uncaught ${describe(error)}`),
+      onUncaught: (_process, error) => this.#uncaught(process, "uncaught", error),
     });
     this.#process = process;
     process.wake("work", 1, () => this.#boot(process, prng));
@@ -147,6 +152,8 @@ export class Member {
   /** The process ends; the machine and what it cached live on. */
   kill(): void {
     if (this.node?.state.isApplying === true) this.#parts.context.count("ended within an entry");
+    this.#highestApplied = Math.max(this.#highestApplied, this.node?.state.appliedIndex ?? 0);
+    this.isRepairing = false;
     this.#process?.kill();
     this.node = undefined;
     this.#service = undefined;
@@ -157,29 +164,43 @@ export class Member {
   powerLoss(): void {
     this.kill();
     this.#parts.network.setDown(this.name, true);
-    if (this.#hasServed && this.#parts.addresses !== undefined) {
+    if (this.hasServed && this.#parts.addresses !== undefined) {
       this.#parts.addresses.release(this.name);
       this.#moves = true;
     }
-    this.#disk.crash(this.#prng);
-    if (this.#storage.crash(this.#prng.fork(`crash-${this.#lives}`)) > 0) this.#parts.context.count("files torn");
+    if (this.machine.crash(this.#prng, this.#prng.fork(`crash-${this.#lives}`)) > 0)
+      this.#parts.context.count("files torn");
   }
 
   /** The data directory is empty, as on a new machine of that name. */
   wipe(): void {
     this.powerLoss();
-    this.#disk = createMemoryDisk();
-    this.#storage = new MemoryStorage();
-    this.suspect = false;
-    this.forgot = false;
-    this.hasDamagedFiles = false;
+    this.machine = new MachineFiles(`/${this.name}`);
+    this.damage = new PlantedDamage();
+    this.#id = undefined;
   }
 
-  /** Restarts it with its old flags and an empty data directory. */
-  comeBackEmpty(): void {
-    this.wipe();
-    this.forgot = true;
-    this.start();
+  /** Where it stands, for the log of a run that fails. */
+  describe(): string {
+    const status = this.node?.group.status();
+    const losses = this.damage.lasting.map(({ loss }) => loss).join() || "none";
+    if (status === undefined) return `${this.name} is ${this.state}; damage: ${losses}`;
+    const { role, term, appliedIndex, commitIndex, lastIndex, members, memberId } = status;
+    const known = members.map(
+      ({ id, name, leaving }) => `${name}=${id % 1_000n}${leaving === true ? " (leaving)" : ""}`,
+    );
+    const log = `applied ${appliedIndex}, committed ${commitIndex} of ${lastIndex}`;
+    return `${this.name}=${memberId % 1_000n} is ${role} in term ${term}; ${log}; knows ${known.join(", ")}; damage: ${losses}`;
+  }
+
+  /** Returns a test that holds until the member has started again, follows a leader, and has applied all that it ever had. */
+  untilCaughtUp(): () => boolean {
+    const lives = this.#lives;
+    return () => {
+      const { node } = this;
+      if (this.#lives === lives || !this.isUp || node === undefined) return true;
+      return node.group.leader === undefined || node.state.appliedIndex <= this.#highestApplied;
+    };
   }
 
   /** SIGTERM. */
@@ -199,9 +220,9 @@ export class Member {
 
   #boot(process: SimProcess, prng: Prng): void {
     const { context, network, ledger, diskCounts } = this.#parts;
-    const disk = { disk: this.#disk, process, weather: this.weather, prng: prng.fork("disk"), counts: diskCounts };
+    const disk = { disk: this.disk, process, weather: this.weather, prng: prng.fork("disk"), counts: diskCounts };
     const { stepRows, holdsEntry = false, rollsBack = false, safetyMs } = context.options;
-    if (rollsBack && this.#hasServed) outdateStoreId(this.#storage, `${this.name}-${this.#lives}`);
+    if (rollsBack && this.hasServed) outdateStoreId(this.machine.openDatabase().storage, `${this.name}-${this.#lives}`);
     // Members must agree whatever the size of their steps, so one keeps the default.
     const stepSize =
       stepRows === undefined || this.number === 2 ? undefined : { rows: stepRows, bytes: 100 * stepRows };
@@ -210,8 +231,7 @@ export class Member {
     const fatal = (error: unknown): void => this.#fatal(process, error);
     const scope = createScope(this.name, {
       clock: process.clock,
-      onFailure: (path, error) =>
-        process.alive && !this.#isOwnDamage(error) && context.violation(`${path} failed: ${describe(error)}`),
+      onFailure: (path, error) => this.#uncaught(process, `${path} failed:`, error),
     });
     const service = createStoreService(
       {
@@ -219,7 +239,7 @@ export class Member {
         entropy: process.entropy,
         secrets: plainSecrets,
         scope,
-        telemetry: silentTelemetry,
+        telemetry: { ...silentTelemetry, logger: this.#loggerOf(process) },
         disk: createSimDisk(disk),
         compression: noCompression,
         rpcServer: createSimRpcServer(rpc),
@@ -229,7 +249,19 @@ export class Member {
         readFile: (path) => (path === addressesFile ? (this.#parts.addresses?.file ?? "") : ""),
         createSelfSigned: async () => ({ certificate: "", key: "" }),
         lockDirectory: () => Promise.resolve(),
-        openStorage: () => Promise.resolve(createSimStorage(disk, this.#storage, lag)),
+        openStorage: async () => {
+          const database = this.machine.openDatabase();
+          return withIndexDamage(createSimStorage(disk, database.storage, lag), () => database.damagedRow);
+        },
+        repair: {
+          writeNow: ({ path, text: content }) => {
+            if (this.weather.full) throw new AppError("disk.full", "no space left on device");
+            if (this.weather.failSyncs) throw new AppError("disk.sync", "fdatasync: input/output error");
+            if (process.alive) this.disk.put(path, utf8(content));
+          },
+          restart: () => this.#restart(process, 5 + prng.fork("restart").float() * 100),
+          mountPointOf: () => "/",
+        },
         openEventBus: () => this.#parts.openEventBus(process),
         fatal,
         removed: () => this.#removed(process),
@@ -242,7 +274,7 @@ export class Member {
           observe: (node) => {
             if (process !== this.#process || !process.alive) return;
             this.node = node;
-            ledger.observe(this.name, node);
+            ledger.observe(this.name, node, { mayBeDamaged: !this.sound });
             if (context.options.cutsTransfers === true)
               disturbTransfers({ context, network, prng: prng.fork("transfers") }, this, node.state);
             if (holdsEntry) checkRenewalWaits(context, this.name, node);
@@ -256,17 +288,63 @@ export class Member {
         if (process !== this.#process || this.state !== "starting") return;
         this.#service = service;
         this.state = "up";
-        this.#hasServed = true;
-        // Restarting only the process keeps the page cache, which still hides a lost write.
-        this.suspect &&= this.#disk.lying;
+        this.#served();
       },
       (error: unknown) => this.#fatal(process, error),
     );
   }
 
-  /** A real process exits before such an error is thrown. Here the rest of the turn still runs. */
-  #isOwnDamage(error: unknown): boolean {
-    return this.hasDamagedFiles && (error as { readonly code?: string }).code === "storage.damaged";
+  #served(): void {
+    const id = this.node?.options.raft.memberId;
+    const hasNewId = this.#id !== undefined && id !== this.#id;
+    if (hasNewId && !this.takesOver && !this.damage.explainsNewId)
+      this.#parts.context.violation(`${this.name} has given up its ID, though its WAL was sound`);
+    this.#id = id;
+    this.hasServed = true;
+    this.advice = undefined;
+    this.damage.served({ hasNewId });
+  }
+
+  /** Follows the member's repairs, each of which must have a reason. */
+  #loggerOf(process: SimProcess): Logger {
+    const { context } = this.#parts;
+    const logger: Logger = {
+      with: () => logger,
+      log: (level, message, fields = {}) => {
+        if (!process.alive || level === "debug" || level === "info") return;
+        const { kind, cause, waitsFor, do: advice } = fields as Readonly<Record<string, string | undefined>>;
+        context.story(
+          `${this.name}: ${[message, kind, cause && messageOf(cause), waitsFor].filter(Boolean).join(": ")}`,
+        );
+        this.advice = advice ?? this.advice;
+        if (message === "repaired this member") context.count(`repaired ${kind}`);
+        if (/^repair(ing|ed) this member$/.test(message)) this.isRepairing = message.startsWith("repairing");
+        const isBeginning = message === "repairing this member" || message.includes("restarts to repair");
+        if (isBeginning && this.belongs && !this.damage.explainsRepair)
+          context.violation(`${this.name} repairs itself, though nothing was damaged: ${cause}`);
+      },
+    };
+    return logger;
+  }
+
+  /** The process ends in this instant, and starts again unless a fault has started or stopped it meanwhile. */
+  #restart(process: SimProcess, delayMs: number): void {
+    if (process !== this.#process || !process.alive) return;
+    this.kill();
+    this.#parts.context.scheduler.schedule(delayMs, 7, () => process === this.#process && this.start());
+  }
+
+  /** An error that nothing handles ends a real process. Only its own damage may do that. Here the rest of a turn runs after the end. */
+  #uncaught(process: SimProcess, where: string, error: unknown): void {
+    if (!process.alive) return;
+    if (error instanceof DamageError) this.#fatal(process, error);
+    else this.#parts.context.violation(`${this.name}: ${where} ${describe(error)}`);
+  }
+
+  /** The operator replaces its disk. */
+  #wearOut(): void {
+    this.lost = true;
+    this.damage.add({ loss: "raft", lasts: () => true });
   }
 
   /** The member has learned that it was removed. */
@@ -283,15 +361,19 @@ export class Member {
     if (process !== this.#process || !process.alive) return;
     const { context } = this.#parts;
     const code = (error as { readonly code?: string }).code ?? "";
-    const damaged = ((this.suspect || this.forgot) && refusalsOfDamage.includes(code)) || this.#isOwnDamage(error);
+    const isWornOut = code === "store.disk-failing" && this.damage.count >= damagesOfFailingDisk;
+    const damaged = isWornOut || (this.damage.explainsRepair && damageCodes.test(code));
     const excused = code === "disk.sync" || code === "disk.full" || this.lost || !this.belongs;
     const isRefused = this.takesOver && code === "store.cannot-take-over";
     if (!damaged && !excused && !isRefused && !(this.joins !== undefined && code === "store.cannot-join"))
       return context.violation(`${this.name} ended itself: ${describe(error)}`);
     context.story(`${this.name} ends itself: ${messageOf(error)}`);
     context.count(`ended itself: ${code}`);
-    if (damaged) this.lost = true;
-    if (this.#isOwnDamage(error)) process.kill(); // it answers nobody any more
+    if (isWornOut) this.#wearOut();
+    if (damaged) {
+      this.advice = messageOf(error);
+      return this.#restart(process, 500);
+    }
     // Deferred, so that the rest of this turn does not see a half-dead process.
     context.scheduler.schedule(0, 7, () => process === this.#process && this.kill());
     // Its supervisor starts it again.

@@ -45,7 +45,7 @@ export class Operator {
     this.#begin();
   }
 
-  /** Detects a member that rejected its own data. */
+  /** Detects a member whose disk is failing. */
   look(): void {
     if (this.#members.some(({ belongs, lost }) => belongs && lost)) this.#begin();
   }

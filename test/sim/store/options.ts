@@ -3,8 +3,8 @@
 import { createPrng, type Prng } from "@keelson/base";
 import { corners } from "./corners.ts";
 
-/** Permanent damage or faulty writes. At most one member is hit at a time, and the operator replaces it. */
-export const damageKinds = ["log-rot", "lost-write", "misdirected-write", "data-lost"] as const;
+/** Permanent damage or faulty writes, which the members repair by themselves. */
+export const damageKinds = ["file-damage", "lost-write", "misdirected-write", "data-lost"] as const;
 export const membershipKinds = ["add-member", "remove-member"] as const;
 
 export const faultKinds = [
@@ -82,8 +82,12 @@ export type SimOptions = {
   readonly holdsEntry?: boolean;
   /** Members return with an outdated store ID, as older data can have. Only a corner sets it. */
   readonly rollsBack?: boolean;
-  /** `log-rot` hits the files of data/log in a running member, instead of its WAL. */
+  /** Files are damaged about once a second, beside the other faults, and faults strike during repairs. */
   readonly damagesFiles?: boolean;
+  /** The kinds of file that are damaged (file-damage.ts). By default all. */
+  readonly damagedFiles?: readonly string[];
+  /** Damage may hit so many members that no repair is possible. */
+  readonly damagesBeyondRepair?: boolean;
   /** The fraction of bus messages that are lost, duplicated or delayed. */
   readonly busChaos: number;
   /** Members fall behind in turn, and their snapshot transfers are cut. Only a corner sets it. */
@@ -150,9 +154,10 @@ export function stepsOf(seed: number): Pick<SimOptions, "stepRows"> {
   return seed < 1_000 || seed % 4 !== 1 ? {} : { stepRows: seed % 8 === 1 ? 1 : 3 };
 }
 
-/** Which seeds damage the files of data/log. Like `archiveOf`, it draws no random number and spares the low seeds. */
-export function damageOf(seed: number): Pick<SimOptions, "damagesFiles"> {
-  return seed < 1_000 || seed % 3 !== 0 ? {} : { damagesFiles: true };
+/** Which seeds keep damaging files, and which go beyond repair. Like `archiveOf`, it draws no random number and spares the low seeds. */
+export function damageOf(seed: number): Pick<SimOptions, "damagesFiles" | "damagesBeyondRepair"> {
+  if (seed < 1_000) return {};
+  return { ...(seed % 3 === 0 && { damagesFiles: true }), ...(seed % 10 === 2 && { damagesBeyondRepair: true }) };
 }
 
 /** Which seeds have a replica. Like `archiveOf`, it draws no random number and spares the low seeds. */

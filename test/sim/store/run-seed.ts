@@ -1,4 +1,5 @@
 // One seed from beginning to end: a cluster under load and faults, then healed, then checked.
+import { DamageError } from "@keelson/ports";
 import { type DiskCounts, SimBusServers, SimNetwork } from "@keelson/sim";
 import type { StoreNode } from "@keelson/service-store/member";
 import { pass, runWorld, type WorldResult } from "../run-world.ts";
@@ -19,7 +20,8 @@ import { Ledger } from "./ledger.ts";
 import { Member } from "./members.ts";
 import { Operator } from "./operator.ts";
 import { archiveOf, damageOf, generateOptions, membershipOf, replicaOf, type SimOptions, stepsOf } from "./options.ts";
-import { unsweptRows } from "./stored-rows.ts";
+import { isRepairable } from "./repair-oracle.ts";
+import { readCurrentValues, unsweptRows } from "./stored-rows.ts";
 import { WatchClient } from "./watchers.ts";
 
 export type SeedResult = WorldResult<SimOptions>;
@@ -37,6 +39,8 @@ const progressMs = 7_000;
 const writesCheckedMin = 3;
 /** How long healed members may take until they all agree and everybody has seen everything. */
 const livenessMs = 15_000;
+/** What damage adds to both: a round of the scrub, which finds what no request has met, and the repairs. */
+const repairMs = 25_000;
 /** The typical one-way delay to a replica. */
 const replicaDelayMs = 50;
 /** Events between two convergence checks. */
@@ -69,16 +73,16 @@ async function live(context: SimContext): Promise<void> {
   await pass(context, scheduler.nowMs + writingMs);
   await pass(
     context,
-    scheduler.nowMs + progressMs,
+    scheduler.nowMs + progressMs + world.repairMs,
     everyFewEvents(() => world.isServing()),
   );
   world.stopWriting();
   await pass(
     context,
-    scheduler.nowMs + livenessMs,
+    scheduler.nowMs + livenessMs + world.repairMs,
     everyFewEvents(() => world.settled()),
   );
-  if (context.violations.length === 0) world.checkEnd();
+  if (context.violations.length === 0) await world.checkEnd();
   world.count();
 }
 
@@ -161,7 +165,14 @@ class StoreWorldUnderTest {
       operator.add(replica);
     }
     if (options.auth) this.#turnAuthOn(clientParts);
-    this.#faults = new Faults({ context, network: this.#network, members: this.#members, bus: this.#bus, operator });
+    this.#faults = new Faults({
+      context,
+      network: this.#network,
+      members: this.#members,
+      bus: this.#bus,
+      operator,
+      ledger: this.#ledger,
+    });
   }
 
   #turnAuthOn(parts: ClientParts): void {
@@ -191,10 +202,15 @@ class StoreWorldUnderTest {
     this.#core = order.slice(broken);
     for (const member of order.slice(0, broken)) member.powerLoss();
     for (const member of this.#core) {
-      if (member.state === "stopping") member.kill();
+      // Only a start reads the WAL.
+      if (member.state === "stopping" || (member.isUp && member.damage.has("record", "raft"))) member.kill();
       member.start();
     }
     story.story(`healed; core ${this.#core.map(({ name }) => name).join(" ")}`);
+  }
+
+  get repairMs(): number {
+    return this.#members.some(({ damage }) => damage.count > 0) ? repairMs : 0;
   }
 
   stopWriting(): void {
@@ -227,10 +243,8 @@ class StoreWorldUnderTest {
         return `${member.name} is at revision ${node.state.revision} of ${this.#ledger.head}`;
       if (node.state.stateHash !== base?.stateHash) return `${member.name} has another state hash`;
       if (node.state.lineage.id !== base.lineage.id) return `${member.name} has another store ID`;
-      if (member.hasDamagedFiles) return `${member.name} has damaged files`;
-      if (member.files.torn.length > 0) return `${member.name} keeps the torn file ${member.files.torn[0]}`;
-      const unswept = unsweptRows(node);
-      if (unswept !== undefined) return `${member.name} has compacted ${unswept}, and not freed the space`;
+      const problem = problemOfFiles(member, node);
+      if (problem !== undefined) return `${member.name} ${problem}`;
       if (node.state.leases.count > 0)
         return `${node.state.leases.count} leases never ran out: ${describeLeases(node)}`;
     }
@@ -249,8 +263,10 @@ class StoreWorldUnderTest {
     return this.#archive && { context: this.#context, client: this.#archive, ledger: this.#ledger, core: this.#core };
   }
 
-  checkEnd(): void {
+  async checkEnd(): Promise<void> {
     const late = this.#unsettled();
+    if (late !== undefined) for (const member of this.#core) this.#context.story(member.describe());
+    const needsCommand = late !== undefined && !(await isRepairable(this.#members, !this.#operator.idle));
     const replay = new Replay(this.#ledger);
     const stories = this.#leases.flatMap(({ stories: all }) => all);
     const archiveRun = this.#archiveRun();
@@ -259,12 +275,27 @@ class StoreWorldUnderTest {
       ...this.#watchers.flatMap((watcher) => checkWatch(watcher, this.#ledger, replay, late === undefined)),
       ...checkBlackBox(this.#history),
       ...checkLeases(stories, this.#ledger),
-      ...checkLateLeases(stories, this.#ledger, this.#healedMs),
       ...(archiveRun === undefined ? [] : checkArchives(archiveRun, replay)),
-      ...this.#checkProgress(),
-      ...(late === undefined ? [] : [`${livenessMs} ms after the faults ended: ${late}`]),
+      ...(needsCommand ? this.#checkAdvice() : this.#checkLiveness(late, stories)),
     ];
     for (const problem of problems.slice(0, 10)) this.#context.violation(problem);
+  }
+
+  #checkLiveness(late: string | undefined, stories: LeaseClient["stories"]): string[] {
+    return [
+      ...(this.repairMs > 0 ? [] : checkLateLeases(stories, this.#ledger, this.#healedMs)),
+      ...this.#checkProgress(),
+      ...(late === undefined ? [] : [`${livenessMs + this.repairMs} ms after the faults ended: ${late}`]),
+    ];
+  }
+
+  /** Where no repair is possible, a member says what a person can do. */
+  #checkAdvice(): string[] {
+    this.#context.count("beyond repair");
+    const isAdvised = this.#members.some(({ advice }) =>
+      /force-new-cluster|restore a backup|delete that key/i.test(advice ?? ""),
+    );
+    return isAdvised ? [] : ["no repair is possible, and no member names a command"];
   }
 
   /** With a quorum and no faults, writes go through. */
@@ -294,6 +325,20 @@ class StoreWorldUnderTest {
     for (const [name, value] of Object.entries(this.#bus.counts)) this.#context.count(`bus ${name}`, value);
     this.#context.count("revisions", this.#ledger.head);
     this.#context.count("leaders", this.#ledger.terms);
+  }
+}
+
+function problemOfFiles({ damage, files }: Member, node: StoreNode): string | undefined {
+  if (damage.lasting.some(({ mustBeFound }) => mustBeFound === true)) return "has not found its damage";
+  const [torn] = files?.torn ?? [];
+  if (torn !== undefined) return `keeps the torn file ${torn}`;
+  try {
+    if (damage.has("value", "database")) readCurrentValues(node);
+    const unswept = unsweptRows(node);
+    return unswept && `has compacted ${unswept}, and not freed the space`;
+  } catch (error) {
+    if (!(error instanceof DamageError)) throw error;
+    return `cannot be read: ${error.message}`;
   }
 }
 

@@ -3,7 +3,7 @@ import { emptyBytes, utf8 } from "@keelson/base";
 import { currentGeneration, decodeU64, openTables } from "@keelson/mvcc";
 import type { OrderedStorage } from "@keelson/ports";
 import type { StoreNode } from "@keelson/service-store/member";
-import { storepb } from "@keelson/wire";
+import { etcdserverpb, storepb } from "@keelson/wire";
 
 /** Describes what the member still stores of its compacted revisions; undefined once that space has come back. */
 export function unsweptRows({ state, options: { storage } }: StoreNode): string | undefined {
@@ -12,6 +12,12 @@ export function unsweptRows({ state, options: { storage } }: StoreNode): string 
   const { events } = openTables(storage, currentGeneration(storage));
   const firsts = Array.from(events.range(emptyBytes, undefined, { limit: 2 }), ({ key }) => decodeU64(key));
   return (firsts[1] ?? Infinity) <= compactedRevision ? `the segment of revision ${firsts[0]}` : undefined;
+}
+
+/** Throws DamageError, as it would for a client, if a current value is damaged. */
+export function readCurrentValues({ state }: StoreNode): void {
+  const { RangeRequest } = etcdserverpb;
+  state.range(RangeRequest.decode(RangeRequest.encode({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) })));
 }
 
 /** Gives a stopped member an ID that the others lack, as if it had ignored their later one. */

@@ -1,0 +1,155 @@
+// The ways in which one member's files are damaged: each kind of file is flipped, cut, deleted or put back to an older copy.
+// damage.ts decides when, and on which member.
+import { emptyBytes, type Prng, utf8 } from "@keelson/base";
+import { parseSegmentName } from "@keelson/wal";
+import type { Database, FileCopies } from "./machine-files.ts";
+import type { Member } from "./members.ts";
+import type { Damage, Loss } from "./planted-damage.ts";
+
+export type Harm = "flipped" | "cut" | "deleted" | "older";
+
+export type FileDamage = {
+  readonly file: string;
+  readonly harm: Harm;
+  readonly loss: Loss;
+  /** Afterwards the member's own files show no sign that it has forgotten something. Only its peers can tell. */
+  readonly leavesNoTrace?: boolean;
+  /** A real member would not survive it, or would overwrite it. */
+  readonly needsStop?: boolean;
+  /** For an older copy: what is copied, relative to the data directory. */
+  readonly path?: string;
+  /** Undefined if the member has no such file. */
+  readonly plant: (scene: Scene) => Omit<Damage, "loss"> | undefined;
+};
+
+export type Scene = {
+  readonly victim: Member;
+  readonly prng: Prng;
+  /** Current values, each of which another member has intact. */
+  readonly values: readonly string[];
+  readonly older: FileCopies;
+};
+
+const harmsOfBytes = ["flipped", "cut", "deleted"] as const;
+/** The files of the disk, by the names that the counters give them. */
+const plainFiles: readonly {
+  readonly file: string;
+  readonly loss: Loss;
+  readonly matches: (name: string) => boolean;
+}[] = [
+  { file: "wal", loss: "raft", matches: (name) => parseSegmentName(name) !== undefined },
+  { file: "peers.json", loss: "raft", matches: (name) => name === "peers.json" },
+  { file: "identity.json", loss: "raft", matches: (name) => name === "identity.json" },
+  { file: "damage.json", loss: "raft", matches: (name) => name === "damage.json" },
+  { file: "repairs.json", loss: "nothing", matches: (name) => name === "repairs.json" },
+];
+
+/** Grouped by the kind of file. */
+export const fileDamages: readonly (readonly FileDamage[])[] = [
+  ...plainFiles.map(({ file, loss, matches }) =>
+    harmsOfBytes.map((harm) => ({
+      file,
+      harm,
+      loss: harm === "flipped" && ["identity.json", "peers.json"].includes(file) ? "record" : loss,
+      leavesNoTrace: file === "peers.json" || (file === "wal" && harm === "deleted"),
+      plant: (scene: Scene) => harmFile(scene, harm, (path) => matches(path.slice(path.lastIndexOf("/") + 1))),
+    })),
+  ),
+  harmsOfBytes.map((harm) => ({
+    file: "archive",
+    harm,
+    loss: "nothing",
+    plant: (scene: Scene) => harmFile(scene, harm, (path) => path.includes("/archive/")),
+  })),
+  [{ file: "value", harm: "flipped", loss: "value", plant: flipValue }],
+  harmsOfBytes.map((harm) => ({
+    file: "value log",
+    harm,
+    loss: "database",
+    needsStop: harm === "cut",
+    plant: (scene: Scene) => harmValueLog(scene, harm),
+  })),
+  [{ file: "index", harm: "flipped", loss: "database", plant: flipIndex }],
+  directoryDamages("data", "database"),
+  [...directoryDamages("wal", "raft"), ...directoryDamages("", "raft")],
+];
+
+function directoryDamages(path: string, loss: Loss): FileDamage[] {
+  return (["deleted", "older"] as const).map((harm) => ({
+    file: `${path || "."}/`,
+    harm,
+    loss,
+    leavesNoTrace: loss === "raft",
+    needsStop: true,
+    path,
+    plant: ({ victim, older }) => {
+      const { machine } = victim;
+      const directory = path === "" ? machine.dataDir : `${machine.dataDir}/${path}`;
+      if (machine.list(directory).length === 0 || (harm === "older" && older.size === 0)) return undefined;
+      machine.replace(directory, harm === "older" ? older : new Map());
+      return { lasts: victim.untilCaughtUp() };
+    },
+  }));
+}
+
+/** A member reads these files only when it starts. */
+function harmFile(
+  { victim, prng }: Scene,
+  harm: Harm,
+  matches: (path: string) => boolean,
+): ReturnType<FileDamage["plant"]> {
+  const { machine } = victim;
+  const isWritten = (path: string): boolean => machine.disk.peek(path).some((byte) => byte !== 0);
+  const paths = machine.list(machine.dataDir).filter((path) => matches(path) && isWritten(path));
+  if (paths.length === 0) return undefined;
+  const path = prng.pick(paths);
+  const bytes = machine.disk.peek(path);
+  const written = [...bytes.keys()].filter((offset) => bytes[offset] !== 0);
+  if (harm === "flipped") machine.disk.rot(path, prng.pick(written), 1 << prng.below(8));
+  else if (harm === "cut") machine.disk.cut(path, prng.pick(written));
+  else machine.disk.put(path, undefined);
+  return { lasts: victim.untilCaughtUp() };
+}
+
+/** Finds the value by its bytes. One that is stored as a difference from another is not found. */
+function flipValue({ victim, prng, values }: Scene): ReturnType<FileDamage["plant"]> {
+  const { database } = victim.machine;
+  if (database === undefined) return undefined;
+  const stored = values.flatMap((value) => placesOf(value, database).map((place) => ({ value, ...place })));
+  if (stored.length === 0) return undefined;
+  const { value, name, offset } = prng.pick(stored);
+  const { files } = database.storage;
+  files.flip(name, offset + prng.below(value.length), prng.below(8));
+  const damaged = files.open(name)?.read(offset, value.length).slice() ?? emptyBytes;
+  const lasts = (): boolean => victim.machine.database === database && placesOf(damaged, database).length > 0;
+  return { value, lasts };
+}
+
+function placesOf(value: string | Uint8Array, { storage: { files } }: Database): { name: string; offset: number }[] {
+  return files.list().flatMap((name) => {
+    const file = files.open(name);
+    const bytes = file?.read(0, file.size) ?? emptyBytes;
+    const wanted = typeof value === "string" ? utf8(value) : value;
+    const offset = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).indexOf(wanted);
+    return offset < 0 ? [] : [{ name, offset }];
+  });
+}
+
+function harmValueLog({ victim, prng }: Scene, harm: Harm): ReturnType<FileDamage["plant"]> {
+  const { database } = victim.machine;
+  const files = database?.storage.files;
+  if (files === undefined || files.list().length === 0) return undefined;
+  const name = prng.pick(files.list());
+  const offset = prng.below(Math.max(1, files.open(name)?.size ?? 0));
+  if (harm === "flipped") files.flip(name, offset, prng.below(8));
+  else files.cut(name, harm === "cut" ? offset : undefined);
+  return { lasts: () => victim.machine.database === database && files.isHarmed(name), mustBeFound: harm !== "flipped" };
+}
+
+function flipIndex({ victim, prng }: Scene): ReturnType<FileDamage["plant"]> {
+  const { database } = victim.machine;
+  const rows = database?.storage.rowKeys() ?? [];
+  if (database === undefined || rows.length === 0) return undefined;
+  database.damagedRow = prng.pick(rows);
+  return { lasts: () => victim.machine.database === database, mustBeFound: true };
+}
