@@ -202,17 +202,6 @@ export class StoreCluster {
     return first;
   }
 
-  /** Waits until a started member either exits or serves. Rejects when neither happens in time. */
-  async endsOrServes(name: string, limitMs = readyLimitMs): Promise<{ readonly code: number | null } | "serves"> {
-    const deadline = performance.now() + limitMs;
-    while (performance.now() < deadline) {
-      const ended = await this.ended(name, 100);
-      if (ended !== undefined) return ended;
-      if (await this.#members.isReady(name, answerMs)) return "serves";
-    }
-    throw new AppError("chaos.not-ready", `${name} neither serves nor ends: ${this.#members.log(name, 1)}`);
-  }
-
   /** The member must be running, or the fault would test nothing. */
   pause(name: string): void {
     must(this.#process(name), `${name} runs`).kill("SIGSTOP");
@@ -227,6 +216,11 @@ export class StoreCluster {
   /** Moves the wall clock of a member by seconds; only with `skewedClock`. */
   setClockOffset(name: string, seconds: number): void {
     writeFileSync(this.#clockFile(name), `${seconds >= 0 ? "+" : ""}${seconds}\n`);
+  }
+
+  /** Call it before files are damaged on purpose. Otherwise a repair fails the run, because it hides a bug. */
+  expectRepairs(): void {
+    this.#members.expectRepairs();
   }
 
   wipe(name: string): void {

@@ -2,6 +2,7 @@
 // containers or several machines.
 import type { Scenario } from "../contract.ts";
 import { controlPlaneScenarios } from "./control-plane.ts";
+import { damageScenario } from "./damage.ts";
 import { diskScenarios } from "./disks.ts";
 import { environmentScenarios } from "./environment.ts";
 import { eventLogScenarios } from "./event-log.ts";
@@ -17,6 +18,7 @@ export const oneMachineScenarios: readonly Scenario[] = [
   ...networkScenarios,
   ...packetScenarios,
   ...diskScenarios,
+  damageScenario,
   ...slownessScenarios,
   ...environmentScenarios,
   ...operationScenarios,

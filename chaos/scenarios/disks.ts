@@ -1,8 +1,7 @@
 // Disk faults of store members: full, slow, stalled, failing, and power loss.
-import { readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { cp, type FileHandle, open, rm } from "node:fs/promises";
+import { readFileSync } from "node:fs";
+import { type FileHandle, open, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { AppError } from "@keelson/base";
 import type { StoreScenario, StoreStage } from "../contract.ts";
 
 const gapOfWrites = "longest time without an acknowledged write";
@@ -89,17 +88,6 @@ export const diskScenarios: readonly StoreScenario[] = [
     },
   },
   {
-    name: "log-bit-rot",
-    starts: "store",
-    fault: "one bit in the middle of a follower's WAL is flipped before it restarts; later the intact copy is put back",
-    invariant: "the member reports the corrupt WAL and does not participate; the others continue",
-    objectiveMs: 500,
-    objective: gapOfWrites,
-    seconds: 4,
-    traffic: { mix: "writes", padding: 200 },
-    run: corruptBit,
-  },
-  {
     name: "power-loss",
     needs: "root",
     starts: "store",
@@ -132,58 +120,6 @@ async function failSyncs(stage: StoreStage): Promise<void> {
   });
   await store.ready(returnLimitMs, [leader]);
   await stage.sleep(500);
-}
-
-async function corruptBit(stage: StoreStage): Promise<void> {
-  const { store } = stage;
-  const victim = store.others(await store.leader())[0] ?? "";
-  const copy = `${store.dataDir(victim)}.copy`;
-  await stage.fault(`kill -9 ${victim}, one bit of its log flipped`, async () => {
-    await store.kill(victim);
-    await cp(store.dataDir(victim), copy, { recursive: true });
-    stage.note(flipBit(store.dataDir(victim)));
-  });
-  store.start(victim);
-  const outcome = await store.endsOrServes(victim);
-  if (outcome === "serves") stage.violation("bit rot", `${victim} serves with a corrupt WAL`);
-  else if (outcome.code === 0) stage.violation("bit rot", `${victim} ended with code 0`);
-  else stage.note(`${victim} ended: ${lastLine(store.logFile(victim))}`);
-  await stage.heal("the copy is put back", async () => {
-    await store.kill(victim);
-    store.wipe(victim);
-    renameSync(copy, store.dataDir(victim));
-    store.start(victim);
-  });
-  await store.ready(returnLimitMs, [victim]);
-  await stage.sleep(700);
-}
-
-/** Flips a bit in the middle of what was written to the newest log file that has anything in it; returns where. */
-function flipBit(directory: string): string {
-  const names = readdirSync(directory, { recursive: true, encoding: "utf8" })
-    .filter((name) => name.endsWith(".wal"))
-    .toSorted()
-    .toReversed();
-  for (const name of names) {
-    const bytes = readFileSync(join(directory, name));
-    const written = writtenBytes(bytes);
-    if (written === 0) continue; // prepared, not begun
-    const at = Math.floor(written / 2);
-    bytes.writeUInt8(bytes.readUInt8(at) ^ 0x10, at);
-    writeFileSync(join(directory, name), bytes);
-    return `bit flipped at ${at} of ${written} bytes of ${name}`;
-  }
-  throw new AppError("chaos.no-log", `no log below ${directory}`);
-}
-
-/** To the end of the last block that is not all zeros; block by block, because the traffic shares this thread. */
-function writtenBytes(bytes: Buffer): number {
-  const zeros = Buffer.alloc(4_096);
-  for (let end = bytes.length; end > 0; end -= zeros.length) {
-    const block = bytes.subarray(Math.max(0, end - zeros.length), end);
-    if (!block.equals(zeros.subarray(0, block.length))) return end;
-  }
-  return 0;
 }
 
 function slowSyncs(stage: StoreStage, name: string, ms: number): Promise<void> {

@@ -1,5 +1,4 @@
 // What operators do to a store that serves: replace a member, change the version, renew certificates.
-import { renameSync } from "node:fs";
 import { createGrpcClient } from "@keelson/adapters";
 import { AppError, must, utf8 } from "@keelson/base";
 import { RpcError } from "@keelson/ports";
@@ -16,20 +15,10 @@ const certificatesLastMs = 11_000;
 
 export const operationScenarios: readonly StoreScenario[] = [
   {
-    name: "data-dir-loss",
-    starts: "store",
-    fault: "kill -9 of a follower whose data directory is gone at its restart and found again later",
-    invariant: "the others continue; the member that lost its data exits instead of participating under its old id",
-    objectiveMs: 500,
-    objective: gapOfWrites,
-    seconds: 4,
-    run: loseDataDirectory,
-  },
-  {
     name: "member-replacement",
     starts: "store",
     fault: "a member loses its disk for good: removed, added again under a new identity, promoted",
-    invariant: "under its old identity it takes no part; writes continue; in the end all three agree",
+    invariant: "writes continue; in the end all three agree",
     objectiveMs: 1_000,
     objective: gapOfWrites,
     seconds: 8,
@@ -98,34 +87,6 @@ async function beAwayForLong(stage: StoreStage): Promise<void> {
   if ((await store.snapshotsReceived(victim)) === 0) stage.violation("harness", "the others still had the whole log");
 }
 
-async function loseDataDirectory(stage: StoreStage): Promise<void> {
-  const { store } = stage;
-  const leader = await store.leader();
-  const victim = store.others(leader)[0] ?? "";
-  const away = `${store.dataDir(victim)}.away`;
-  await stage.fault(`kill -9 ${victim}, its data directory gone`, async () => {
-    await store.kill(victim);
-    renameSync(store.dataDir(victim), away);
-  });
-  await rejectedWithoutData(stage, victim);
-  await stage.heal("data directory found", async () => {
-    await store.kill(victim);
-    store.wipe(victim);
-    renameSync(away, store.dataDir(victim));
-    store.start(victim);
-  });
-  await store.ready(returnLimitMs, [victim]);
-  await stage.sleep(700);
-}
-
-/** Started with an empty directory under its old identity, a member must end rather than take part. */
-async function rejectedWithoutData(stage: StoreStage, victim: string): Promise<void> {
-  stage.store.start(victim);
-  const outcome = await stage.store.endsOrServes(victim);
-  if (outcome === "serves") stage.violation("identity", `${victim} participates without its data`);
-  else stage.note(`${victim} ended with code ${outcome.code}`);
-}
-
 async function replaceMember(stage: StoreStage): Promise<void> {
   const { store } = stage;
   const leader = await store.leader();
@@ -141,9 +102,6 @@ async function replaceMember(stage: StoreStage): Promise<void> {
     await store.kill(victim);
     store.wipe(victim);
   });
-  await rejectedWithoutData(stage, victim);
-  await store.kill(victim);
-  store.wipe(victim);
   await stage.fault(`remove ${victim}`, () => retried(() => ask.unary(Cluster.MemberRemove, { ID: lost.ID }, options)));
   const peerURLs = [store.peerUrl(victim)];
   let id = 0n;

@@ -5,6 +5,7 @@ import type { Readable, Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Restarter } from "../../../chaos/cluster/restarter.ts";
 import { StoreCluster } from "../../../chaos/cluster/store-cluster.ts";
+import { commitMs } from "../../../chaos/faults/damage-member.ts";
 import { endProcess } from "../../harness/end-process.ts";
 
 export type ClusterOptions = {
@@ -23,8 +24,6 @@ const commonFlags = ["--snapshot-count=100", "--snapshot-catchup-entries=50"];
 /** What kubeadm sets on etcd, and what `keelson init` sets on the store. */
 const etcdFlags = ["--feature-gates=InitialCorruptCheck=true"];
 const storeFlags = ["--archive"];
-/** Both kinds of member commit their database within this time. */
-export const commitMs = 3_500;
 
 export class JudgedCluster {
   readonly store: StoreCluster;

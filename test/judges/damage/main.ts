@@ -6,11 +6,12 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { createPrng, must } from "@keelson/base";
 import { ensureBundles, ownModulesFlag } from "@keelson/supervisor";
+import type { DamageOrder } from "../../../chaos/faults/damage-member.ts";
 import { listDataFiles } from "../../../chaos/faults/file-damage.ts";
 import { buildEtcd, buildGoProgram } from "../../harness/go-programs.ts";
 import { type ClusterOptions, JudgedCluster } from "./judged-cluster.ts";
 import { type Result, summarize } from "./summary.ts";
-import { runRound, type Round } from "./round.ts";
+import { runRound } from "./round.ts";
 
 const { values } = parseArgs({
   options: {
@@ -21,7 +22,7 @@ const { values } = parseArgs({
     clusters: { type: "string", default: "3" },
     results: { type: "string" },
     minutes: { type: "string", default: "Infinity" },
-    "port-base": { type: "string", default: "23400" },
+    "port-base": { type: "string", default: "26700" },
   },
 });
 
@@ -55,7 +56,7 @@ function readResults(): Result[] {
 }
 
 /** Every harm for each kind of file and directory that a member has, and then the flips. */
-async function planRounds(): Promise<(Round & { readonly name: string })[]> {
+async function planRounds(): Promise<(DamageOrder & { readonly name: string })[]> {
   const cluster = await JudgedCluster.start(optionsOf(0));
   const dataDir = cluster.store.dataDir(must(cluster.store.names[0], "there are members"));
   const files = await listDataFiles(dataDir).finally(() => cluster.stop());

@@ -1,31 +1,12 @@
 // One round: damages one member, and judges what follows. Damage to a running member can stay hidden behind its memory, so
 // once the cluster is whole that member is restarted, and the cluster must become whole again.
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Prng } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import { compareVoters } from "../../../chaos/checkers/voters.ts";
-import {
-  cutFile,
-  type DataFile,
-  deleteFile,
-  flipBit,
-  forgetRepairs,
-  keepCopy,
-  listDataFiles,
-  pickFileToFlip,
-  putCopyBack,
-  unlessGone,
-} from "../../../chaos/faults/file-damage.ts";
-import { commitMs, type JudgedCluster } from "./judged-cluster.ts";
-
-export type Round = {
-  readonly harm: "flipped" | "cut" | "deleted" | "older";
-  /** The kind of file. Undefined: a random one. */
-  readonly kind?: string;
-  readonly isRunning: boolean;
-};
+import { damageMember, type DamageOrder } from "../../../chaos/faults/damage-member.ts";
+import type { JudgedCluster } from "./judged-cluster.ts";
 
 export const verdicts = ["whole", "wrong answer", "not whole", "others harmed"] as const;
 
@@ -36,6 +17,7 @@ export type Outcome = {
   readonly story: string;
   /** The longer of the two waits for three equal voters. */
   readonly wholeMs: number;
+  readonly isRepaired: boolean;
   /** The member came back with a new ID. */
   readonly isReplaced: boolean;
   readonly checkedAnswers: number;
@@ -56,27 +38,23 @@ const pollMsMin = 150;
 const pollMsMax = 2_000;
 
 /** Undefined: there is no such file, or it never changes, so nothing was damaged. */
-export async function runRound(round: Round, scene: Scene): Promise<Outcome | undefined> {
+export async function runRound(round: DamageOrder, scene: Scene): Promise<Outcome | undefined> {
   const { cluster, victim, prng } = scene;
   const { store, restarter } = cluster;
   const before = await awaitWhole(scene);
   if (before.ids === undefined) throw new Error(`the cluster is not whole before a round: ${before.problem}`);
   const checkedBefore = cluster.checkedAnswers;
   const others = store.others(victim);
-  const exitsOfOthers = (): number => others.reduce((sum, name) => sum + restarter.exits(name), 0);
-  const exitsBefore = exitsOfOthers();
-  await forgetRepairs(store.dataDir(victim));
+  const troublesOfOthers = (): number =>
+    others.reduce((sum, name) => sum + restarter.exits(name) + repairsIn(store.logFile(name)), 0);
+  const troublesBefore = troublesOfOthers();
+  const repairsBefore = repairsIn(store.logFile(victim));
   await cluster.ask("compact");
   if (prng.chance(0.3)) await moveLeader(scene, before.ids);
   const role = (await store.leader()) === victim ? "leader" : "follower";
-  const signal = prng.pick(["SIGTERM", "SIGKILL"] as const);
-
-  const older = round.harm === "older" ? await keepOlderCopy(round, scene) : undefined;
-  if (!round.isRunning) await restarter.stop(victim, signal);
-  const file = round.harm === "older" ? older : await pickFile(round, scene);
-  const done = file && (await unlessGone(harm(round, file, scene)));
-  if (!round.isRunning) restarter.start(victim);
-  if (file === undefined || done === undefined) return undefined;
+  const done = await damageMember(round, { store, restarter, victim, prng, meanwhile: () => cluster.ask("compact") });
+  if (done === undefined) return undefined;
+  const { signal } = done;
 
   let after = await awaitWhole(scene);
   if (round.isRunning && after.verdict === "whole") {
@@ -87,13 +65,14 @@ export async function runRound(round: Round, scene: Scene): Promise<Outcome | un
   }
   const isReplaced = (name: string): boolean =>
     after.ids !== undefined && after.ids.get(name) !== before.ids?.get(name);
-  const areOthersHarmed = exitsOfOthers() > exitsBefore || others.some(isReplaced);
+  const areOthersHarmed = troublesOfOthers() > troublesBefore || others.some(isReplaced);
   const state = round.isRunning ? `running, later ${signal}` : `after ${signal}`;
   return {
     verdict: areOthersHarmed && after.verdict !== "wrong answer" ? "others harmed" : after.verdict,
-    kind: file.kind,
-    story: [`${victim} (${role}, ${state})`, done, after.problem].filter((part) => part !== undefined).join(": "),
+    kind: done.kind,
+    story: [`${victim} (${role}, ${state})`, done.story, after.problem].filter((part) => part !== undefined).join(": "),
     wholeMs: Math.round(after.wholeMs),
+    isRepaired: repairsIn(store.logFile(victim)) > repairsBefore,
     isReplaced: isReplaced(victim),
     checkedAnswers: cluster.checkedAnswers - checkedBefore,
   };
@@ -128,43 +107,8 @@ async function moveLeader({ cluster: { store }, victim }: Scene, ids: ReadonlyMa
   await leader.unary(etcdserverpb.Maintenance.MoveLeader, request, { timeoutMs: 2_000 }).catch(() => undefined);
 }
 
-async function pickFile({ kind }: Round, { cluster, victim, prng }: Scene): Promise<DataFile | undefined> {
-  const files = await listDataFiles(cluster.store.dataDir(victim));
-  if (kind === undefined) return pickFileToFlip(files, prng);
-  const ofKind = files.filter((file) => file.kind === kind);
-  const used = ofKind.filter(({ usedBytes }) => usedBytes > 0);
-  return used.length > 0 ? prng.pick(used) : ofKind[0];
-}
-
-/** Copies a file, and lets the member write on. */
-async function keepOlderCopy(round: Round, scene: Scene): Promise<DataFile | undefined> {
-  const { cluster, victim } = scene;
-  cluster.store.pause(victim);
-  const file = await pickFile(round, scene);
-  if (file !== undefined) await keepCopy(cluster.store.dataDir(victim), file, copyDirectory(cluster));
-  cluster.store.resume(victim);
-  await sleep(commitMs);
-  await cluster.ask("compact");
-  await sleep(commitMs);
-  return file;
-}
-
-function harm(round: Round, file: DataFile, { cluster, victim, prng }: Scene): Promise<string | undefined> {
-  const dataDir = cluster.store.dataDir(victim);
-  switch (round.harm) {
-    case "flipped":
-      return flipBit(dataDir, file, prng);
-    case "cut":
-      return cutFile(dataDir, file, prng);
-    case "deleted":
-      return deleteFile(dataDir, file);
-    case "older":
-      return putCopyBack(dataDir, file, copyDirectory(cluster));
-  }
-}
-
-function copyDirectory({ store }: JudgedCluster): string {
-  return join(store.directory, "older");
+function repairsIn(logFile: string): number {
+  return readFileSync(logFile, "utf8").split("repairing this member").length - 1;
 }
 
 function lastError(logFile: string): string {

@@ -1,8 +1,9 @@
 // The table at the end of a run: the verdicts for each harm, and for the flips also by kind of file.
-import { type Outcome, type Round, verdicts } from "./round.ts";
+import type { DamageOrder } from "../../../chaos/faults/damage-member.ts";
+import { type Outcome, verdicts } from "./round.ts";
 
 /** Without an outcome, the round found nothing to damage. */
-export type Result = { readonly name: string; readonly harm: Round["harm"]; readonly outcome?: Outcome };
+export type Result = { readonly name: string; readonly harm: DamageOrder["harm"]; readonly outcome?: Outcome };
 
 export function summarize(results: readonly Result[]): string {
   const done = results.flatMap(({ harm, outcome }) => (outcome === undefined ? [] : [{ harm, ...outcome }]));
@@ -13,7 +14,7 @@ export function summarize(results: readonly Result[]): string {
     ["all", done] as const,
   ];
   const rows = [
-    ["damage", "rounds", ...verdicts, "replaced", "slowest, s"],
+    ["damage", "rounds", ...verdicts, "repaired", "with a new ID", "slowest, s"],
     ...groups.map(([name, outcomes]) => [name, ...figuresOf(outcomes).map(String)]),
   ];
   const answers = done.reduce((sum, { checkedAnswers }) => sum + checkedAnswers, 0);
@@ -26,6 +27,7 @@ function figuresOf(outcomes: readonly Outcome[]): readonly number[] {
   return [
     outcomes.length,
     ...verdicts.map((one) => outcomes.filter(({ verdict }) => verdict === one).length),
+    whole.filter(({ isRepaired }) => isRepaired).length,
     whole.filter(({ isReplaced }) => isReplaced).length,
     Math.round(Math.max(0, ...whole.map(({ wholeMs }) => wholeMs)) / 100) / 10,
   ];
