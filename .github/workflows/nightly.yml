@@ -54,6 +54,8 @@ jobs:
             ledger-simulated,
             ledger-processes,
             recoveries,
+            damage-simulated,
+            damage-processes,
             planted-store,
             planted-cluster,
             simulation,

@@ -77,6 +77,10 @@ const benches: Readonly<Record<string, { readonly what: string; readonly load: (
     what: "keelson why against kube-apiserver: a namespace of 100 pods, and a cluster of 10,000",
     load: async () => (await import("./why.ts")).why,
   },
+  "wiped-member": {
+    what: "a member with 1 GB loses its disk and returns by itself, beside a scripted replacement on etcd",
+    load: async () => (await import("./wiped-member.ts")).wipedMember,
+  },
 };
 
 const runsMax = 99;

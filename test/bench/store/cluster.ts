@@ -36,6 +36,8 @@ export interface BenchCluster {
   replace(name: string): Promise<void>;
   /** As `replace`, without the wait. Resolves with the new member's id. Its peers dial `proxyPort`, if there is one. */
   startReplacement(name: string, proxyPort?: number): Promise<bigint>;
+  /** Call it before a member's files are damaged on purpose. */
+  expectRepairs(): void;
   stop(): Promise<void>;
 }
 
@@ -127,6 +129,7 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
       await answering(clientPort(name), `${kind} ${name}`, tls, limitMs);
     },
     startReplacement,
+    expectRepairs: () => processes.expectRepairs(),
     replace: async (name) => {
       await startReplacement(name);
       await answering(clientPort(name), `${kind} ${name}`, tls, replacedMs);

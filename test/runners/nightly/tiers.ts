@@ -304,6 +304,21 @@ export const nightlyParts: readonly NightlyPart[] = [
       ["test/sim/recoveries/main.ts", `--seed=${seed}`, "--seeds=10"],
     ],
   },
+  ...tier("damage", [
+    {
+      name: "damage-simulated",
+      minutes: 10,
+      summary: "2,000 fresh seeds in which the files of one to three members are damaged, also during a repair",
+      runsSources: true,
+      commands: ({ seed }) => [freshSeeds("damage", seed)],
+    },
+    {
+      name: "damage-processes",
+      minutes: 30,
+      summary: "500 flipped bits, and each file cut, deleted and put back, on real processes under etcd's Go client",
+      commands: ({ seed }) => [["test/judges/damage/main.ts", `--seed=${seed}`]],
+    },
+  ]),
   ...tier("planted", [
     {
       name: "planted-store",
