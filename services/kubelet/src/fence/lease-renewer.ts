@@ -123,14 +123,15 @@ export class LeaseRenewer {
   }
 
   async #grant(ticket: StartedTicket): Promise<void> {
-    const { clock, onResumed } = this.#world;
+    const { clock, onResumed, witnessLists } = this.#world;
     const before = this.#granted;
     if (before !== undefined && before.startedMs >= ticket.startedMs) return;
     if (clock.monoMs() >= ticket.startedMs + fenceLeaseMs) return;
     this.#granted = ticket;
     await this.enforce();
     const pausedMs = before === undefined ? 0 : clock.monoMs() - (before.startedMs + fenceLeaseMs);
-    if (pausedMs > 0) onResumed(pausedMs);
+    // After a fence, the pods that paused are dead and need no lease.
+    if (pausedMs > 0 && witnessLists().length > 0) onResumed(pausedMs);
   }
 
   /** Logs only the first of consecutive failures. */
