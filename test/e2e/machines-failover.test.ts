@@ -59,6 +59,8 @@ describe.skipIf(reason !== undefined)("fenced failover", { timeout: 300_000 }, (
     const isMoved = (): boolean => web.readyMs.has(by) && hasMoved(identities, startedMs);
     await eventually("every workload to move", () => Promise.resolve(isMoved()), failoverLimitMs).finally(web.stop);
     const committed = database && { postgres: (await database.awaitSuccessor()) - startedMs };
+    // The operator's standby must not come back to this machine, since the next fault needs it on the one after `by`.
+    await cluster.allowOnly(site.others, by);
     await recover(site, kind, heal);
     await expectNoInterleaving();
     expect((await database?.stop()) ?? []).toEqual([]);
@@ -134,17 +136,17 @@ describe.skipIf(reason !== undefined)("fenced failover", { timeout: 300_000 }, (
   }
 
   /** Returns when the old pods have had every chance to write again. */
-  async function recover({ lab, machine }: FaultSite, kind: FaultName, heal: () => Promise<void>): Promise<void> {
+  async function recover(
+    { lab, machine, others }: FaultSite,
+    kind: FaultName,
+    heal: () => Promise<void>,
+  ): Promise<void> {
     await heal();
     if (kind === "power cut") {
       await lab.awaitProcesses(machine);
       await cluster.disks.startPlugin(machine, by);
     }
-    // The operator's standby must not come back to this machine, since the next fault needs it on the one after `by`.
-    await cluster.allowOnly(
-      machines.filter((name) => name !== machine),
-      by,
-    );
+    await cluster.allowOnly(others, by);
     await cluster.settle(by);
   }
 
