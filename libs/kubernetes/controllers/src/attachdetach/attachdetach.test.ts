@@ -15,6 +15,7 @@ class Cluster {
   readonly attachments = new Map<string, VolumeAttachment>();
   accessMode = "ReadWriteOnce";
   attachRequired = true;
+  driverAnnotations = {};
   nowMs = noon;
   #memory: unknown;
 
@@ -24,7 +25,11 @@ class Cluster {
 
   setNode(node: string, status: Node["status"], spec?: Node["spec"]): void {
     const before = this.nodes.get(node);
-    const metadata = { name: node, resourceVersion: String(Number(before?.metadata.resourceVersion ?? 0) + 1) };
+    const metadata = {
+      ...before?.metadata,
+      name: node,
+      resourceVersion: String(Number(before?.metadata.resourceVersion ?? 0) + 1),
+    };
     this.nodes.set(node, {
       apiVersion: "v1",
       kind: "Node",
@@ -46,7 +51,11 @@ class Cluster {
         { claimRef: claim, accessModes: [this.accessMode], csi: { driver: "disk", volumeHandle: "h" } },
       ),
       {
-        ...core("CSIDriver", { name: "disk" }, { attachRequired: this.attachRequired }),
+        ...core(
+          "CSIDriver",
+          { name: "disk", annotations: this.driverAnnotations },
+          { attachRequired: this.attachRequired },
+        ),
         apiVersion: "storage.k8s.io/v1",
       },
       ...[...this.pods].map(([pod, nodeName]) => core("Pod", { namespace: "shop", name: pod }, { nodeName, volumes })),
@@ -133,6 +142,19 @@ test("a volume is taken at once from a node that is out of service", () => {
   const cluster = moved();
   cluster.setNode("n1", {}, { taints: [{ key: "node.kubernetes.io/out-of-service", effect: "NoExecute" }] });
   expect(cluster.settle()).toEqual(["n2"]);
+});
+
+test("a volume that detaching revokes is taken at once from a fenced node, and is not given back to it", () => {
+  const cluster = moved();
+  const node = cluster.nodes.get("n1") as Node;
+  const annotations = { "keelson.dev/fence": JSON.stringify({ id: "7", phase: "fenced" }) };
+  cluster.nodes.set("n1", { ...node, metadata: { ...node.metadata, annotations } });
+  expect(cluster.settle()).toEqual(["n1"]);
+  cluster.driverAnnotations = { "keelson.dev/detach-revokes-access": "true" };
+  expect(cluster.settle()).toEqual(["n2"]);
+  cluster.pods.clear();
+  cluster.pods.set("third", "n1");
+  expect(cluster.settle()).toEqual([]);
 });
 
 test("an attachment that is created late, after its response was lost, does not become a second one", () => {

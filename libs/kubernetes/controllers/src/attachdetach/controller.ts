@@ -3,6 +3,7 @@
 import {
   changed,
   csiVolumeName,
+  fenceOf,
   resources,
   trigger,
   viewIndex,
@@ -67,6 +68,7 @@ function namesOfNode(change: Change<Node>, view: ObjectView): readonly string[] 
     ...(node?.status?.volumesAttached ?? []).map(({ name }) => name),
     ...(node?.status?.volumesInUse ?? []),
   ]);
-  const pods = change.kind === "added" ? view.by(resources.pods, "node", change.key) : [];
+  const mayAttachAgain = change.kind === "added" || fenceOf(change.previous)?.phase === "fenced";
+  const pods = mayAttachAgain ? view.by(resources.pods, "node", change.key) : [];
   return [...listed, ...pods.flatMap((pod) => namesOfPod(view, pod))];
 }

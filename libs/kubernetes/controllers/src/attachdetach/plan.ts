@@ -153,6 +153,8 @@ function planAttach(
     const message = `AttachVolume.Attach failed for volume "${persistentVolumeName}" : ${error}`;
     return { ...idlePlan(), events: error === undefined ? [] : tell("Warning", "FailedAttachVolume", () => message) };
   }
+  // A fenced pod runs until its kubelet has killed it, and would get the volume back.
+  if (volume.isRevokedByDetach && fenceOf(node)?.phase === "fenced") return idlePlan();
   if (holders.length > 0) {
     const message = (pod: Pod) => `Multi-Attach error for volume "${persistentVolumeName}" ${heldBy(holders, pod)}`;
     return { ...idlePlan(), events: tell("Warning", "FailedAttachVolume", message) };

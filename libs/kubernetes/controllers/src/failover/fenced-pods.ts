@@ -12,7 +12,6 @@ import {
   type Pod,
   resources,
 } from "@keelson/api";
-import { isNodeUnknown } from "../nodelifecycle/plan.ts";
 import { forcedRemoval } from "../podgc/controller.ts";
 import { eventAbout } from "../shared/events.ts";
 import { isFinished } from "../shared/pods.ts";
@@ -30,7 +29,7 @@ export function declaredPods(view: ObjectView, node: Node): readonly Pod[] {
 export function planFencedPods(view: ObjectView, node: Node, { nowMs }: PlanContext): Plan {
   const isTainted = node.spec?.taints?.some(({ key }) => key === unreachableTaint.key) === true;
   // The taint follows in a moment. Without it, the scheduler could put the replacements on the same node.
-  if (isNodeUnknown(node) && !isTainted) return idlePlan();
+  if (!isTainted) return idlePlan();
   // What is left of the others is held by finalizers.
   const pods = declaredPods(view, node).filter(
     (pod) => !isFinished(pod) || pod.metadata.deletionGracePeriodSeconds !== 0,

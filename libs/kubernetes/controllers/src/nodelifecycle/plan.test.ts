@@ -37,3 +37,14 @@ test("an outage is measured in the node's own zone", () => {
   const others = zone("b", "True", "True", "True", "True");
   expect(evictsFromFirst(...zone("a", "False", "False", "False", "True"), ...others)).toBe(false);
 });
+
+test("a fenced node gets no pods, although it reports Ready", () => {
+  const ready = node("a", "True");
+  const annotations = { "keelson.dev/fence": JSON.stringify({ id: "7", phase: "fenced" }) };
+  const stepsFor = (one: Node) =>
+    controller.plan(tableView([one], { indexes: controller.indexes }), "a", contextAt(noon, { monoMs: 0 })).steps;
+  expect(stepsFor(ready)).toEqual([]);
+  expect(stepsFor({ ...ready, metadata: { ...ready.metadata, annotations } })).toMatchObject([
+    [{ patch: { spec: { taints: [{ key: "node.kubernetes.io/unreachable", effect: "NoSchedule" }] } } }],
+  ]);
+});

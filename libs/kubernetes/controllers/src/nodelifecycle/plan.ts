@@ -3,6 +3,7 @@
 // monotonic clock, so that no node's clock is trusted. The view may lag, so the Lease is read from the API before a node
 // becomes Unknown.
 import {
+  fenceOf,
   formatTime,
   idlePlan,
   isNodeLost,
@@ -209,6 +210,8 @@ function nextTaints(node: Node, nowMs: number, lost: OutageExtent): readonly Tai
         if (effect !== "NoExecute" || lost === "few" || hasBegun) add(key, effect);
       }
   }
+  // A kubelet can report Ready before it has killed its fenced pods, and no successor may start beside those.
+  if (fenceOf(node)?.phase === "fenced" && !isNodeUnknown(node)) add(unreachableKey, "NoSchedule");
   if (node.spec?.unschedulable === true) add(unschedulableKey, "NoSchedule");
   // A node that has not reported yet keeps the taint its kubelet registered with.
   const reported = readyCondition(node) !== undefined;
