@@ -1,5 +1,6 @@
 // The real controllers, and models of leader election, the scheduler and a CSI attacher. A deposed leader goes on until it
-// reaches the API again, and its writes are not rejected, so safety cannot be owed to leader election.
+// reaches the API again. The real API server rejects all its writes. This one rejects only those of attachments, whose
+// controller relies on that, so the safety of the fence itself cannot be owed to leader election.
 import { isTerminating, keyOf, type Node, resources } from "@keelson/api";
 import { fnv32Text, type Prng } from "@keelson/base";
 import { createDecisionLog, createInformers, declareInformers, type Informers, runController } from "@keelson/control";
@@ -82,7 +83,11 @@ export class ControlPlane {
     const context = this.#context;
     const program = host.spawn("controller manager");
     const { clock, prng, process, scope } = program;
-    const client = this.#network.clientOf(host, program);
+    const client = this.#network.clientOf(
+      host,
+      program,
+      (verb, type) => type === resources.volumeattachments && verb !== "list" && this.leader !== program,
+    );
     const informers = createInformers({ client, clock, prng, logger: silentTelemetry.logger });
     for (const spec of controllers) declareInformers(informers, spec);
     const loops = {

@@ -14,6 +14,7 @@ const retransmitMs = 300;
 /** After this long, a message that waits for its link is lost. */
 const patienceMs = 15_000;
 const callTimeoutMs = 4_000;
+const conflict = { ok: false, status: { code: 409, reason: "Conflict", message: "not the leader" } };
 const callVerbs = ["get", "list", "create", "update", "patch", "delete", "read"] as const;
 
 export class Network {
@@ -58,11 +59,16 @@ export class Network {
     if (this.passes(from, to)) this.#after(this.#latencyMs(), () => to.isAwake && deliver());
   }
 
-  clientOf(host: Host, program: Program): ApiClient {
+  /** `rejects` is asked when a request arrives, with its verb and its first argument. */
+  clientOf(host: Host, program: Program, rejects?: (verb: string, target: unknown) => boolean): ApiClient {
     const call = (verb: (typeof callVerbs)[number], args: readonly unknown[]): Promise<unknown> => {
       const { timeoutMs } = (args.at(-1) ?? {}) as { readonly timeoutMs?: number };
       const serve = this.api[verb] as (...given: readonly unknown[]) => Promise<unknown>;
-      return this.#call(host, program, { timeoutMs, serve: () => serve.apply(this.api, [...args, {}]) });
+      return this.#call(host, program, {
+        timeoutMs,
+        serve: () =>
+          rejects?.(verb, args[0]) === true ? Promise.resolve(conflict) : serve.apply(this.api, [...args, {}]),
+      });
     };
     const watch: ApiClient["watch"] = async (type, options) => {
       await this.#call(host, program, { serve: () => Promise.resolve() });

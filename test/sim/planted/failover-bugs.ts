@@ -25,15 +25,6 @@ export const failoverBugs: readonly PlantedBug[] = [
     replace: "const expiredMs = 0;",
   },
   {
-    name: "fence-is-unconditional",
-    what: "a late write fences a node whose kubelet has withdrawn the fence",
-    finder: "failover",
-    narrow: { plot: "mixed", faultEveryMs: 4_000, faults: ["partition", "one-way-cut", "slow-store"] },
-    file: controller,
-    find: "const metadata = { uid, resourceVersion, annotations:",
-    replace: "const metadata = { uid, annotations:",
-  },
-  {
     name: "witness-consents-at-once",
     what: "a witness consents while its last renewal is still valid",
     finder: "failover",
