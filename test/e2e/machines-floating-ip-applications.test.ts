@@ -1,6 +1,7 @@
 // Proves with real containers that an Ingress and Gateways answer on the floating IP, also when its holder is cut off from the
 // workers or from all machines while clients still reach it, and that each move is logged, is an Event and shows in the status.
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { setTimeout as sleep } from "node:timers/promises";
+import { afterAll, beforeAll, describe, expect, onTestFailed, test } from "vitest";
 import { gatewayDefinitions } from "../../chaos/cluster/application-objects.ts";
 import { deployApplication } from "../fixtures/machines/application.ts";
 import { Lab, outputOf } from "../fixtures/machines/lab.ts";
@@ -9,7 +10,7 @@ import { whyNoMachine } from "./offline-machine.ts";
 
 const controlPlanes = ["cp-1", "cp-2", "cp-3"];
 const floatingIp = "172.30.0.200";
-const patience = { timeout: 120_000, interval: 500 };
+const patience = { timeout: 60_000, interval: 500 };
 const apiVersion = "gateway.networking.k8s.io/v1";
 
 /** The first two share port 80 with the Ingress. */
@@ -56,6 +57,8 @@ describe.skipIf(whyNoMachine() !== undefined)("the floating IP", { timeout: 400_
   }
 
   async function holders(): Promise<readonly string[]> {
+    // Each look starts programs, which take CPU time from the machines.
+    await sleep(patience.interval);
     const shown = await Promise.all(controlPlanes.map((name) => lab.run(name, ["ip", "-4", "address", "show"])));
     return controlPlanes.filter((_, i) => shown[i]?.out.includes(`inet ${floatingIp}/`));
   }
@@ -75,6 +78,10 @@ describe.skipIf(whyNoMachine() !== undefined)("the floating IP", { timeout: 400_
     { from: "all machines", others: [...controlPlanes, "worker-1"], cause: "it is cut off from the store's quorum" },
   ])("leaves a holder that is cut off from $from", async ({ others, cause }) => {
     const holder = await eventually("a holder", async () => (await holders())[0], patience.timeout);
+    onTestFailed(async () => {
+      const log = ["tail", "-n", "15", "/var/lib/keelson/logs/supervisor.log", "/var/lib/keelson/logs/store.log"];
+      for (const name of controlPlanes) process.stdout.write(`${name}:\n${(await lab.run(name, log)).out}`);
+    });
     const links = `{ ${others.map((name) => lab.link(name)).join(", ")} }`;
     const rules = `iifname ${lab.link(holder)} oifname ${links} drop; oifname ${lab.link(holder)} iifname ${links} drop;`;
     const table = `table bridge cut { chain forward { type filter hook forward priority 0; ${rules} }; }\n`;
