@@ -1,7 +1,9 @@
 // Runs one scenario that watches an application on several machines. For each fault, clients call the application on a
 // group of paths, and the time from the fault to the last failed attempt is the recovery of that path.
+import { join } from "node:path";
 import { becomes } from "./becomes.ts";
 import { isExposed, judgePaths, type PathOutcome } from "./checkers/connections.ts";
+import { AlertWatch } from "./cluster/alert-watch.ts";
 import { ApplicationCluster, startLimitMs } from "./cluster/application-cluster.ts";
 import type { ApplicationScenario, ApplicationStage, Outage, Recovery, Stage } from "./contract.ts";
 import type { RunOptions, RunResult } from "./result.ts";
@@ -23,10 +25,30 @@ export async function runApplicationScenario(scenario: ApplicationScenario, opti
       { ...options.application, machines: scenario.machines },
       options.onStart,
     );
-    return await runOn(cluster, scenario, options);
+    await awaitWhole(cluster);
+    // Another version may not send alerts.
+    if (options.application?.checkout !== undefined) return await runOn(cluster, scenario, options);
+    return await runWithAlerts(cluster, scenario, options);
   } catch (error) {
     await ApplicationCluster.stop(); // the next scenario must not inherit a fault
     throw error;
+  }
+}
+
+async function runWithAlerts(
+  cluster: ApplicationCluster,
+  scenario: ApplicationScenario,
+  options: RunOptions,
+): Promise<RunResult> {
+  const { lab, machines } = cluster;
+  const keelson = (...words: readonly string[]) => lab.keelson("cp-1", ...words);
+  const alerts = await AlertWatch.start({ folder: join(lab.folder, "machines"), machines, keelson, say: options.say });
+  try {
+    const result = await runOn(cluster, scenario, options);
+    const violations = [...result.violations, ...(await alerts.judge(result.marks, scenario.isAlerted))];
+    return { ...result, checkers: [...result.checkers, "alerts"], violations };
+  } finally {
+    await alerts.stop();
   }
 }
 
@@ -35,7 +57,6 @@ async function runOn(
   scenario: ApplicationScenario,
   options: RunOptions,
 ): Promise<RunResult> {
-  await awaitWhole(cluster);
   const startedMs = performance.now();
   const { record, fault } = createWaitingStage(scenario.name, options, false);
   const { stage } = record;

@@ -168,6 +168,8 @@ export type MachinesScenario = Described & {
 export type ApplicationScenario = Described & {
   readonly starts: "application";
   readonly machines: readonly string[];
+  /** Whether the fault with this label needs an alert and an incident. By default each does that names a machine. */
+  readonly isAlerted?: (label: string) => boolean;
   readonly run: (stage: ApplicationStage) => Promise<void>;
 };
 

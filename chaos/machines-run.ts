@@ -1,5 +1,7 @@
 // Runs one multi-machine scenario: a client writes continuously from a surviving machine while the faults are injected.
-// In the end every machine must be a ready node, and no acknowledged write may be missing.
+// In the end every machine must be a ready node, and no acknowledged write may be missing. Each fault must have had its alert and
+// its incident.
+import { AlertWatch } from "./cluster/alert-watch.ts";
 import { MachinesCluster, settleMs } from "./cluster/machines-cluster.ts";
 import type { MachinesScenario, MachinesStage, Violation } from "./contract.ts";
 import type { RunOptions, RunResult } from "./result.ts";
@@ -9,6 +11,18 @@ const all = ["cp-1", "cp-2", "cp-3", "worker-1"];
 
 export async function runMachinesScenario(scenario: MachinesScenario, options: RunOptions): Promise<RunResult> {
   const cluster = await MachinesCluster.start(options.onStart);
+  const keelson = (...words: readonly string[]) => cluster.keelson("cp-1", ...words);
+  const alerts = await AlertWatch.start({ folder: cluster.folder, machines: all, keelson, say: options.say });
+  try {
+    const result = await runOn(cluster, scenario, options);
+    const violations = [...result.violations, ...(await alerts.judge(result.marks))];
+    return { ...result, checkers: [...result.checkers, "alerts"], violations };
+  } finally {
+    await alerts.stop();
+  }
+}
+
+async function runOn(cluster: MachinesCluster, scenario: MachinesScenario, options: RunOptions): Promise<RunResult> {
   const startedMs = performance.now();
   const { record, soon, fault } = createWaitingStage(scenario.name, options, scenario.measures === "recovery");
   const { stage } = record;

@@ -21,6 +21,9 @@ export class MachinesCluster {
   static #standing: Promise<MachinesCluster> | undefined;
   readonly #env = { KEELSON_MACHINES: temporaryDirectory("chaos-machines"), KEELSON_RUNTIME: "hollow" };
 
+  /** It has a folder for each machine. */
+  readonly folder = this.#env.KEELSON_MACHINES;
+
   /** Throws AppError `chaos.tool-missing` where machines cannot be emulated. */
   static start(onStart: (stop: () => Promise<void>) => void): Promise<MachinesCluster> {
     const problem = whyNoMachine();

@@ -115,7 +115,31 @@ async function newAddresses({ cluster, fault, heal, soon }: MachinesStage): Prom
   );
 }
 
-const cases: readonly Omit<MachinesScenario, "starts" | "seconds">[] = [
+/** Nothing fails. Pods come and go beside the writer, and the runner requires that no alert is sent. */
+async function calm({ cluster, timeFor, violation }: MachinesStage): Promise<void> {
+  await cluster.kubectl("cp-2", "create", "deployment", "load", "--image=load", "--replicas=0");
+  do {
+    for (const replicas of [40, 0]) {
+      await cluster.kubectl("cp-2", "scale", "deployment/load", `--replicas=${replicas}`);
+      if ((await cluster.kubectl("cp-3", "rollout", "status", "deployment/load")) === undefined)
+        violation("load", `the Deployment did not reach ${replicas} pods`);
+    }
+  } while (timeFor(0));
+  await cluster.kubectl("cp-2", "delete", "deployment/load");
+}
+
+const cases: readonly (Omit<MachinesScenario, "starts" | "seconds"> & { readonly seconds?: number })[] = [
+  {
+    name: "machines-calm",
+    fault: "none; a Deployment scales up and down all the time",
+    invariant: "no alert is sent, and there is no incident",
+    objectiveMs: undefined,
+    objective: "none",
+    measures: "writes",
+    writer: "worker-1",
+    seconds: 120,
+    run: calm,
+  },
   {
     name: "machine-power-cut",
     fault: "two control-plane machines lose power, one after the other, and boot",
@@ -199,7 +223,7 @@ const cases: readonly Omit<MachinesScenario, "starts" | "seconds">[] = [
 ];
 
 export const machineScenarios: readonly MachinesScenario[] = cases.map((each) => ({
+  seconds: 0,
   ...each,
   starts: "machines",
-  seconds: 0,
 }));
