@@ -86,13 +86,19 @@ function beginsDuring(cause: ClusterProblem, { startMs }: ClusterProblem, lateMs
 
 function incidentOf(group: readonly ClusterProblem[]): Incident {
   const problems = group.toSorted((a, b) => a.startMs - b.startMs);
+  // The quorum's margin stays lost through a second failure, which is an incident of its own and must not prolong this one.
+  const failed = unionOf(...problems.filter(isFailure));
+  const own = problems.filter(
+    ({ check, machines }) =>
+      check !== "QuorumAtRisk" || failed.length === 0 || machines.every((name) => failed.includes(name)),
+  );
   return {
     id: problems[0]?.id ?? "",
     title: titleOf(problems),
     severity: problems.some(({ severity }) => severity === "critical") ? "critical" : "warning",
     startMs: Math.min(...problems.map(({ startMs }) => startMs)),
-    ...(!problems.some(isOpen) && { endMs: Math.max(...problems.map(({ endMs = 0 }) => endMs)) }),
-    machines: unionOf(...problems),
+    ...(!own.some(isOpen) && { endMs: Math.max(...own.map(({ endMs = 0 }) => endMs)) }),
+    machines: unionOf(...own),
     problems,
   };
 }

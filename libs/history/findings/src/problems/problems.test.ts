@@ -159,6 +159,16 @@ test.for<readonly [string, readonly LoggedProblem[], ...string[]]>([
     "100-900 MachineDown a",
   ],
   [
+    "a second machine that fails just as the first is back",
+    [
+      problem("MachineDown", "a", 100, 200),
+      problem("QuorumAtRisk", "a b", 100, 300),
+      problem("MachineDown", "b", 199, 300),
+    ],
+    "199-300 MachineDown b",
+    "100-200 MachineDown a",
+  ],
+  [
     "a second loss that takes the quorum",
     [problem("MachineDown", "a", 100, 900), problem("Quorum", "a b", 500, 600)],
     "100-900 Quorum",

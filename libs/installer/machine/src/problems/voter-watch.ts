@@ -8,7 +8,7 @@ import type { MachineFiles } from "../files.ts";
 import { machinePorts } from "../listeners.ts";
 import { OwnMember } from "../store/own-member.ts";
 import { addressOf } from "../store/store-access.ts";
-import { memberListEveryMs, probeAgainMs, probeCall, probeEveryMs } from "./limits.ts";
+import { memberListEveryMs, patientCall, probeAgainMs, probeCall, probeEveryMs } from "./limits.ts";
 
 const { Cluster, Maintenance } = etcdserverpb;
 
@@ -75,8 +75,10 @@ export class VoterWatch {
     const member = new OwnMember(this.#files, address);
     const { signal } = probe.stopping;
     while (!signal.aborted) {
-      const isWorthAsking = probe.state !== "unreachable" || (await accepts(storePort(address)));
-      const answer = isWorthAsking ? await this.#ask(member) : undefined;
+      const isConnected = probe.state === "up" || probe.state === "leaderless";
+      const isListening = isConnected || (await accepts(storePort(address)));
+      if (isListening && !isConnected && probe.state !== undefined) probe.state = "stalled";
+      const answer = isListening ? await this.#ask(member, isConnected ? probeCall : patientCall) : undefined;
       probe.state = answer ?? (await whySilent(address));
       if (probe.state === "up") probe.upAtMs = performance.now();
       const pauseMs = probe.state === "up" ? probeEveryMs : probeAgainMs;
@@ -86,13 +88,13 @@ export class VoterWatch {
   }
 
   /** Undefined if the member does not answer. */
-  async #ask(member: OwnMember): Promise<"up" | "leaderless" | undefined> {
+  async #ask(member: OwnMember, call: { readonly timeoutMs: number }): Promise<"up" | "leaderless" | undefined> {
     try {
       return await member.call(async (channel) => {
-        const { leader } = await channel.unary(Maintenance.Status, {}, probeCall);
+        const { leader } = await channel.unary(Maintenance.Status, {}, call);
         // A member without a leader may have an old list.
         const isBestSource = leader !== 0n || ![...this.#probes.values()].some(({ state }) => state === "up");
-        if (isBestSource && this.#isListDue()) this.#take(await channel.unary(Cluster.MemberList, {}, probeCall));
+        if (isBestSource && this.#isListDue()) this.#take(await channel.unary(Cluster.MemberList, {}, call));
         return leader === 0n ? "leaderless" : "up";
       });
     } catch {
