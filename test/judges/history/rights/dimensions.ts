@@ -16,7 +16,8 @@ const routes = [
 ];
 
 /** Their answers hold nothing of any object. */
-const withoutData = /tags|retention|get revisions|chunks|revisionAt|terminal|controlPlane|perform/;
+const withoutData =
+  /tags|retention|get revisions|chunks|revisionAt|terminal|controlPlane|perform|list problems|clusterProblems|incidents/;
 
 /** A handful of runs reaches these. */
 export const commonDimensions: readonly string[] = [

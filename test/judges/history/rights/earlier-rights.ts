@@ -44,22 +44,25 @@ export class EarlierRights {
   }
 
   /** The rule: the version is current, or the caller could read it when it last was, or has the whole past. */
-  couldRead(version: TrueVersion): boolean {
+  couldRead(version: TrueVersion, { isHistory = false } = {}): boolean {
     const { ref, until } = version;
     const last = until - 1;
     if (until === Infinity || this.#mayReveal("past", ref.namespace, last)) return true;
     return (
-      this.couldList(version, last) || this.allowed(last, { ...ref, verb: "get", namespace: this.#homeOf(version) })
+      this.couldList(version, last, { isHistory }) ||
+      this.allowed(last, { ...ref, verb: "get", namespace: this.#homeOf(version) })
     );
   }
 
   /** Whether a list or a watch, of all objects or of this name, would have shown the version at a revision. */
-  couldList(version: TrueVersion, revision: number): boolean {
+  couldList(version: TrueVersion, revision: number, { isHistory = false } = {}): boolean {
     const { ref } = version;
     const allows = (verb: string): boolean =>
       ["", ref.name].some((name) => this.allowed(revision, { ...ref, verb, name }));
     if (allows("list") || allows("watch")) return true;
-    const isForNode = ref.resource === "services" || (ref.resource === "pods" && version.node === this.#node);
+    // In the history API, a kubelet's own permissions cover only the pods of its node.
+    const isForNode =
+      (ref.resource === "services" && !isHistory) || (ref.resource === "pods" && version.node === this.#node);
     return this.#node !== undefined && isForNode && revision >= this.#truth.creationOf(`minions/${this.#node}`);
   }
 

@@ -52,7 +52,7 @@ export class Oracle {
   }
 
   couldSee({ versions }: TrueChange): boolean {
-    return versions.every((version) => this.earlier.couldRead(version));
+    return versions.every((version) => this.earlier.couldRead(version, { isHistory: true }));
   }
 
   /** Throws unless the evaluator of earlier rights, asked about the present, agrees with the ordinary API. */

@@ -52,6 +52,7 @@ export class World {
     const entropy = world.prng.fork("entropy");
     const parts = {
       logStores: () => [logStore],
+      askSupervisor: async () => ({ problems: [], suspected: [], unknown: [], sinceMs: 0, incidents: [] }),
       entropy: { bytes: (length: number) => Uint8Array.from({ length }, () => entropy.below(256)) },
     };
     world.#api = await createTestServer({ ...clock, soon: queueMicrotask }, flags, kubeletsOf(world), {}, parts);
