@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { createCa, issueCertificate } from "./x509.ts";
 import { type Certificates, renewDue } from "./certificates.ts";
 import { clusterCertificates, ensureClusterPki } from "../../../installer/local/src/cluster-pki.ts";
-import { certificateWarnings, expirationsOf } from "./expirations.ts";
+import { certificateProblems, certificateWarnings, expirationsOf } from "./expirations.ts";
 
 const dayMs = 86_400_000;
 const startMs = Date.UTC(2030, 0, 1);
@@ -58,4 +58,11 @@ test("a failed renewal is reported with its reason", () => {
   expect(warnings[0]).toBe("certificates cannot be renewed: no space left");
   expect(warnings).toContain("certificate admin expires on 2031-01-01, and was not renewed");
   expect(warnings).toHaveLength(1 + certificates.held.length);
+});
+
+test("certificates in their last 30 days are one problem", () => {
+  expect(certificateProblems(certificates, startMs + 330 * dayMs)).toEqual([]);
+  expect(certificateProblems(certificates, startMs + 340 * dayMs)).toMatchObject([
+    { check: "Certificate", message: expect.stringMatching(/expires on 2031-01-01, and \d+ more/) },
+  ]);
 });

@@ -14,7 +14,6 @@ const actionReasons: ReadonlySet<string> = new Set([
   "FencePaused",
   "FloatingIPAcquired",
   "FloatingIPReleased",
-  "LeaderElection",
   "LeaseReleased",
   "NodeFenced",
   "NodeLost",

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { tryReadText } from "@keelson/adapters/node";
-import { type JsonValue, numberAt, objectsAt, textAt } from "@keelson/api";
+import { fieldAt, type JsonValue, numberAt, objectsAt, textAt } from "@keelson/api";
 import { tryParseJson } from "@keelson/base";
 import { logPlace, type ProcessState } from "@keelson/supervisor";
 import { repairShownMs } from "./limits.ts";
@@ -11,7 +11,10 @@ type MemberProblem = { readonly check: string; readonly message: string; readonl
 
 /** A repair is over within moments, and stays a problem for a while so that a person is told of it. */
 export function memberProblems(state: ProcessState, dataDirectory: string, nowMs: number): readonly MemberProblem[] {
-  if ([state.lastExit, state.crashLoop].some((exit) => exit?.includes("store.disk-failing")))
+  const file = join(dataDirectory, "repairs.json");
+  const history = existsSync(file) ? (tryParseJson(tryReadText(file)) as JsonValue | undefined) : undefined;
+  // On a disk that keeps nothing, only the member's last words say so.
+  if (fieldAt(history, "isDiskFailing") === true || state.crashLoop?.includes("store.disk-failing") === true)
     return [
       {
         check: "DiskFailing",
@@ -19,9 +22,7 @@ export function memberProblems(state: ProcessState, dataDirectory: string, nowMs
         remedy: `Look for I/O errors in dmesg, and replace the disk or the machine. Its log has each repair (${logPlace(state)}).`,
       },
     ];
-  const file = join(dataDirectory, "repairs.json");
-  if (!existsSync(file)) return [];
-  const last = objectsAt(tryParseJson(tryReadText(file) ?? "") as JsonValue, "repairs").at(-1);
+  const last = objectsAt(history, "repairs").at(-1);
   if (Math.abs(nowMs - (numberAt(last, "atMs") ?? 0)) > repairShownMs) return [];
   return [
     {
