@@ -143,7 +143,10 @@ function harmValueLog({ victim, prng }: Scene, harm: Harm): ReturnType<FileDamag
   const offset = prng.below(Math.max(1, files.open(name)?.size ?? 0));
   if (harm === "flipped") files.flip(name, offset, prng.below(8));
   else files.cut(name, harm === "cut" ? offset : undefined);
-  return { lasts: () => victim.machine.database === database && files.isHarmed(name), mustBeFound: harm !== "flipped" };
+  // A start that succeeds without the file shows that a crash had left it over.
+  const mayBeNeeded = harm === "deleted" ? victim.untilCaughtUp() : (): boolean => true;
+  const lasts = (): boolean => victim.machine.database === database && files.isHarmed(name) && mayBeNeeded();
+  return { lasts, mustBeFound: harm !== "flipped" };
 }
 
 function flipIndex({ victim, prng }: Scene): ReturnType<FileDamage["plant"]> {

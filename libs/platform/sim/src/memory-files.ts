@@ -1,6 +1,6 @@
 // StorageFiles in memory, with the worst that the port allows in a crash: a file that no flush has covered is missing,
 // cut short or has lost a part, and a removed one may be back.
-import { assert, concatBytes, must, type Prng } from "@keelson/base";
+import { AppError, assert, concatBytes, must, type Prng } from "@keelson/base";
 import type { StorageFiles, StoredFile } from "@keelson/ports";
 
 export class MemoryFiles implements StorageFiles {
@@ -45,11 +45,15 @@ export class MemoryFiles implements StorageFiles {
       );
       return bytes.subarray(offset, offset + length);
     };
-    return { size: bytes.length, read, readU32: (offset) => view.getUint32(offset, true) };
+    const checkPresence = (): void => {
+      if (this.#deleted.has(name)) throw new AppError("file.unreadable", `${name} is missing`);
+    };
+    return { size: bytes.length, read, readU32: (offset) => view.getUint32(offset, true), checkPresence };
   }
 
   create(name: string, parts: readonly Uint8Array[]): void {
     assert(!this.#files.has(name), "a file has a new name", { name });
+    this.#deleted.delete(name);
     this.#onChange(() => void this.#files.delete(name));
     this.#files.set(name, concatBytes(parts).slice());
   }
