@@ -2,6 +2,7 @@
 // real OpenID provider.
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { inspect } from "node:util";
 import { launchBrowser, screenshot, type TestBrowser } from "../../e2e/browser.ts";
 import { checkLogs, checkTerminal, createPair } from "../../e2e/dashboard-containers.ts";
 import {
@@ -33,10 +34,13 @@ export async function checkDashboard(upstream: Upstream, provider: TestProvider)
   await upstream.apply(...shop);
   await kubectl("rollout status deploy/web --timeout=240s");
   const parts = { upstream, kubectl, provider, browser: await launchBrowser(upstream.cluster.directory) };
-  const failures: unknown[] = [];
+  const failed: string[] = [];
   for (const check of [withoutRecording, withRecording, shared, throughOutages])
-    await check(parts).catch((error: unknown) => failures.push(error));
-  if (failures.length > 0) throw new AggregateError(failures, "checks of the dashboard have failed");
+    await check(parts).catch((error: unknown) => {
+      say(inspect(error));
+      failed.push(check.name);
+    });
+  assert.deepEqual(failed, []);
   assert.deepEqual(parts.browser.errors, []);
   await parts.browser.close();
 }
@@ -135,6 +139,7 @@ async function shared({ upstream, kubectl, browser, provider }: Parts): Promise<
   ];
   const { child } = await startKeelson("dashboard", ...server, ...provider.dashboardFlags, "--json");
   const tab = new Tab(await browser.open(`${sharedUrl}/?namespace=shop`, { ignoreHTTPSErrors: true }));
+  tab.page.setDefaultTimeout(30_000);
   await using _ = { [Symbol.asyncDispose]: () => screenshot(tab.page, "upstream-shared") };
   // The provider's pages name a font on the internet.
   await tab.page.route(/fonts\.googleapis\.com/, (route) => route.abort());
@@ -169,6 +174,7 @@ async function shared({ upstream, kubectl, browser, provider }: Parts): Promise<
   });
   await checkEveryAction(tab, { kubectl, done: /^Done\.$/, hasUndo: false, node: undefined });
   say(`a user of one namespace stays signed in through a 503 of the provider, and ${provider.refreshes} renewals`);
+  await tab.page.close();
   child.kill();
 }
 
