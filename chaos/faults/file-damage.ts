@@ -22,6 +22,8 @@ const flipTriesMax = 1_000;
 const rememberedRepairsMax = 2;
 /** Where a member that has repaired itself keeps the files that it no longer uses. */
 const setAside = /(^|\/)damaged(\/|$)/;
+/** What differs between the names of files of one kind: hexadecimal numbers, perhaps after a letter for their generation. */
+const numberedName = /(?<=^|\/)(?:[a-z]\.)?\d[\da-f-]*(?=\.)/;
 const zeros = Buffer.alloc(blockBytes);
 
 /** Everything in `dataDir`, sorted by path. What a member has set aside, or removes meanwhile, is left out. */
@@ -31,7 +33,7 @@ export async function listDataFiles(dataDir: string): Promise<DataFile[]> {
   for (const entry of entries) {
     const path = relative(dataDir, join(entry.parentPath, entry.name));
     if (setAside.test(path)) continue;
-    const kind = path.replaceAll(/(?<![a-z])(?=[a-f]*\d)[\da-f]+(?:[-._]+(?=[a-f]*\d)[\da-f]+)*/g, "*");
+    const kind = path.replace(numberedName, "*");
     if (entry.isDirectory()) files.push({ path, kind: `${kind}/`, isDirectory: true, usedBytes: 0 });
     const usedBytes = entry.isFile() ? await unlessGone(usedBytesOf(join(dataDir, path))) : undefined;
     if (usedBytes !== undefined) files.push({ path, kind, isDirectory: false, usedBytes });
