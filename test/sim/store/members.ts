@@ -72,8 +72,8 @@ export class Member {
   #highestApplied = 0;
   /** From its announcement of a repair until that is done, or its process ends. */
   isRepairing = false;
-  /** What it last said that a person should do about its damage. */
-  advice: string | undefined;
+  /** What it has said about its damage since it last served. */
+  readonly advice = new Set<string>();
   /** It has served once, and has lost its power since: its machine gets another address. */
   #moves = false;
   /** True when it is or should be a member. A spare machine is not, until the operator adds it. */
@@ -301,7 +301,7 @@ export class Member {
       this.#parts.context.violation(`${this.name} has given up its ID, though its WAL was sound`);
     this.#id = id;
     this.hasServed = true;
-    this.advice = undefined;
+    this.advice.clear();
     this.damage.served({ hasNewId });
   }
 
@@ -316,7 +316,7 @@ export class Member {
         context.story(
           `${this.name}: ${[message, kind, cause && messageOf(cause), waitsFor].filter(Boolean).join(": ")}`,
         );
-        this.advice = advice ?? this.advice;
+        if (advice !== undefined) this.advice.add(advice);
         if (message === "repaired this member") context.count(`repaired ${kind}`);
         if (/^repair(ing|ed) this member$/.test(message)) this.isRepairing = message.startsWith("repairing");
         const isBeginning = message === "repairing this member" || message.includes("restarts to repair");
@@ -371,7 +371,7 @@ export class Member {
     context.count(`ended itself: ${code}`);
     if (isWornOut) this.#wearOut();
     if (damaged) {
-      this.advice = messageOf(error);
+      this.advice.add(messageOf(error));
       return this.#restart(process, 500);
     }
     // Deferred, so that the rest of this turn does not see a half-dead process.

@@ -293,7 +293,7 @@ class StoreWorldUnderTest {
   #checkAdvice(): string[] {
     this.#context.count("beyond repair");
     const isAdvised = this.#members.some(({ advice }) =>
-      /force-new-cluster|restore a backup|delete that key/i.test(advice ?? ""),
+      /force-new-cluster|restore a backup|delete that key/i.test([...advice].join()),
     );
     return isAdvised ? [] : ["no repair is possible, and no member names a command"];
   }
