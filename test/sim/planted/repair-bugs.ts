@@ -20,6 +20,7 @@ export const repairBugs: readonly PlantedBug[] = [
     find: "if (!isFreed && this.#entryChecksum !== file.checksumAt(slot)) throw file.damagedEntry(slot);",
     replace: "",
     narrow: { ...damagedFiles, damagedFiles: ["value"], catchupEntries: 1, faults: ["isolate"], faultEveryMs: 400 },
+    seed: 12,
   },
   {
     name: "index-not-scrubbed",
@@ -28,6 +29,7 @@ export const repairBugs: readonly PlantedBug[] = [
     find: "yield* this.#storage.scrub?.() ?? [];",
     replace: "",
     narrow: { ...damagedFiles, damagedFiles: ["index"] },
+    seed: 2,
   },
   {
     name: "repair-without-damage",

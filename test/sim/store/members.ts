@@ -72,7 +72,7 @@ export class Member {
   #highestApplied = 0;
   /** From its announcement of a repair until that is done, or its process ends. */
   isRepairing = false;
-  /** What it has said about its damage since it last served. */
+  /** What it has said about its damage since its last repair. */
   readonly advice = new Set<string>();
   /** It has served once, and has lost its power since: its machine gets another address. */
   #moves = false;
@@ -301,7 +301,6 @@ export class Member {
       this.#parts.context.violation(`${this.name} has given up its ID, though its WAL was sound`);
     this.#id = id;
     this.hasServed = true;
-    this.advice.clear();
     this.damage.served({ hasNewId });
   }
 
@@ -317,7 +316,10 @@ export class Member {
           `${this.name}: ${[message, kind, cause && messageOf(cause), waitsFor].filter(Boolean).join(": ")}`,
         );
         if (advice !== undefined) this.advice.add(advice);
-        if (message === "repaired this member") context.count(`repaired ${kind}`);
+        if (message === "repaired this member") {
+          context.count(`repaired ${kind}`);
+          this.advice.clear();
+        }
         if (/^repair(ing|ed) this member$/.test(message)) this.isRepairing = message.startsWith("repairing");
         const isBeginning = message === "repairing this member" || message.includes("restarts to repair");
         if (isBeginning && this.belongs && !this.damage.explainsRepair)
