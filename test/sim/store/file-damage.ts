@@ -1,6 +1,6 @@
 // The ways in which one member's files are damaged: each kind of file is flipped, cut, deleted or put back to an older copy.
 // damage.ts decides when, and on which member.
-import { emptyBytes, type Prng, utf8 } from "@keelson/base";
+import { emptyBytes, type Prng } from "@keelson/base";
 import { parseSegmentName } from "@keelson/wal";
 import type { Database, FileCopies } from "./machine-files.ts";
 import type { Member } from "./members.ts";
@@ -120,17 +120,14 @@ function flipValue({ victim, prng, values }: Scene): ReturnType<FileDamage["plan
   const { value, name, offset } = prng.pick(stored);
   const { files } = database.storage;
   files.flip(name, offset + prng.below(value.length), prng.below(8));
-  const damaged = files.open(name)?.read(offset, value.length).slice() ?? emptyBytes;
-  const lasts = (): boolean => victim.machine.database === database && placesOf(damaged, database).length > 0;
-  return { value, lasts };
+  return { value, lasts: () => victim.machine.database === database && files.isHarmed(name) };
 }
 
-function placesOf(value: string | Uint8Array, { storage: { files } }: Database): { name: string; offset: number }[] {
+function placesOf(value: string, { storage: { files } }: Database): { name: string; offset: number }[] {
   return files.list().flatMap((name) => {
     const file = files.open(name);
     const bytes = file?.read(0, file.size) ?? emptyBytes;
-    const wanted = typeof value === "string" ? utf8(value) : value;
-    const offset = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).indexOf(wanted);
+    const offset = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).indexOf(value);
     return offset < 0 ? [] : [{ name, offset }];
   });
 }
