@@ -13,7 +13,7 @@ export function ClusterProblems(): ReactNode {
   return (
     <>
       {result.problems.length > 0 && (
-        <ul className="problems" aria-label="Problems of the cluster">
+        <ul className="problems" aria-label="Machines and control plane">
           {result.problems.map(({ id, severity, message, remedy, startMs }) => (
             <li key={id} className="card problem">
               <HealthIcon health={severity === "critical" ? "failed" : "pending"} />
