@@ -8,7 +8,8 @@ import { verdictOf } from "./corruption-check.ts";
 import { comparisonIntervalMsMin, corruptionCheckMs, disputedRoundsMax } from "./limits.ts";
 import type { StoreNode } from "./store-node.ts";
 
-const roundMs = comparisonIntervalMsMin + (disputedRoundsMax + 4) * corruptionCheckMs;
+/** The members ask for a comparison when they have started. This is long enough for its verdict. */
+const roundMs = (disputedRoundsMax + 4) * corruptionCheckMs;
 
 let cluster: Cluster;
 let leader: StoreNode;
@@ -39,15 +40,18 @@ function harm({ options: { storage } }: StoreNode, table: string, how: "change" 
 
 const reports = (): string[] => [...new Set(cluster.failures.map((error) => String(error).replace(/\d+/, "N")))];
 
-test("sound members agree while keys are written, compacted and erased", async () => {
-  for (let ms = 0; ms < 2 * roundMs; ms += 1_000) {
+test("sound members agree while keys are written, compacted and erased", { timeout: 60_000 }, async () => {
+  for (let ms = 0; ms < 60_000; ms += 1_000) {
     await cluster.put(leader, `key ${ms % 7_000}`, ms % 3_000 === 0 ? 7n : 0n);
-    if (ms % 50_000 === 0) await cluster.put(leader, `${erasuresPrefix}key 0`);
-    if (ms % 40_000 === 0)
+    if (ms % 11_000 === 0) await cluster.done(leader.proposer.propose({ timeMark: { comparesContents: true } }));
+    if (ms % 25_000 === 0) await cluster.put(leader, `${erasuresPrefix}key 0`);
+    if (ms % 20_000 === 0)
       await cluster.done(leader.proposer.propose({ compaction: { revision: leader.state.revision } }));
     await cluster.clock.advance(1_000);
   }
-  await cluster.clock.advance(roundMs);
+  const last = leader.state.appliedIndex;
+  await cluster.clock.advance(comparisonIntervalMsMin + roundMs);
+  expect(leader.state.contentMark?.index).toBeGreaterThan(last);
   const hashes = [...cluster.nodes.values()].map(({ state }) => state.contentMark?.result);
   expect(hashes).toEqual(ids.map(() => must(hashes[0], "the contents were hashed")));
   expect([reports(), leader.state.alarms]).toEqual([[], []]);

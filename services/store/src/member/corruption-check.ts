@@ -5,7 +5,7 @@
 // writes, and disarms it once a majority has its contents.
 //
 // Two hashes are compared. The state hash covers the changes that were applied, and costs nothing. The content hash reads all
-// that a member holds, at an entry that the leader proposes for that purpose.
+// that a member holds, at an entry that is proposed for that purpose.
 import { AppError } from "@keelson/base";
 import type { StoreState } from "@keelson/etcd";
 import { type Counter, DamageError, type Scope } from "@keelson/ports";
@@ -80,18 +80,27 @@ async function compareContents(node: StoreNode, comparison: Comparison, scope: S
   }
 }
 
-/** A new leader asks for a comparison at once, and then as often as the size of the store allows. */
+/**
+ * A voter asks for a comparison when it has started, because it may have been upgraded, repaired or away. After that the leader
+ * asks, as often as the size of the store allows.
+ */
 async function markContents({ state, group, proposer, options }: StoreNode, scope: Scope): Promise<void> {
-  for (let dueMs = 0; !scope.stopped;) {
+  let hasAsked = false;
+  let last = { index: 0, seenMs: 0 };
+  while (!scope.stopped) {
     await scope.sleep(corruptionCheckMs);
+    if (scope.stopped || group.leader === undefined || group.isLearner || group.status().members.length < 2) continue;
     const nowMs = options.clock.monoMs();
-    const isAsking = !scope.stopped && group.isConfirmedLeader() && group.status().members.length > 1;
-    if (!isAsking) dueMs = 0;
-    if (!isAsking || nowMs < dueMs) continue;
-    dueMs = nowMs + comparisonIntervalMsMin + (1_000 * state.liveBytes) / comparisonBytesPerSecond;
-    await proposer.propose({ timeMark: { comparesContents: true } }).catch((error: unknown) => {
+    const index = state.contentMark?.index ?? last.index;
+    if (index !== last.index) last = { index, seenMs: nowMs };
+    const dueMs = last.seenMs + comparisonIntervalMsMin + (1_000 * state.liveBytes) / comparisonBytesPerSecond;
+    if (hasAsked && (nowMs < dueMs || !group.isConfirmedLeader())) continue;
+    try {
+      await proposer.propose({ timeMark: { comparesContents: true } });
+      hasAsked = true;
+    } catch (error) {
       options.telemetry.logger.log("debug", "could not propose a comparison", { cause: error });
-    });
+    }
   }
 }
 

@@ -133,7 +133,7 @@ export const corruptionSettleMs = 500;
 /** A member raises CORRUPT after so many checks in a row in which hashes differ, and none has a majority. */
 export const disputedRoundsMax = 3;
 /** Comparing the contents reads every value. So they are compared after this time, and a second for each so many bytes. */
-export const comparisonIntervalMsMin = 60_000;
+export const comparisonIntervalMsMin = 5 * 60_000;
 export const comparisonBytesPerSecond = 1024 * 1024;
 
 /** A client that reads nothing for this long loses its pinned revision. */
@@ -164,6 +164,9 @@ export const scrubSuspectsMs = 1_000;
 /** At this interval, a multiple of that, the scrub takes so many steps of a mebibyte in the index, and as many in the log. */
 export const scrubRoundMs = 10_000;
 export const scrubStepsPerRound = 16;
+/** It takes fewer if the member has applied more than so many entries since the last round. */
+export const scrubStepsWhileBusy = 2;
+export const scrubBusyEntries = 1_000;
 
 /** The pause after a defragmentation that was to remove erased values has failed. */
 export const tablePurgeRetryMs = 60_000;

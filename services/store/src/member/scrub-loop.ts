@@ -1,9 +1,16 @@
 // Reads a member's index and value log over and over, so that damage is found while other members still have sound copies.
-// Requests go first: it pauses after each step, and takes only a few steps in each round.
+// Requests go first: it pauses after each step, and takes only a few steps in each round, and fewer under load.
 import { AppError } from "@keelson/base";
 import type { Steps } from "@keelson/mvcc";
 import { DamageError } from "@keelson/ports";
-import { scrubRoundMs, scrubStepsPerRound, scrubSuspectsMs, sweepPauseMs } from "./limits.ts";
+import {
+  scrubBusyEntries,
+  scrubRoundMs,
+  scrubStepsPerRound,
+  scrubStepsWhileBusy,
+  scrubSuspectsMs,
+  sweepPauseMs,
+} from "./limits.ts";
 import type { StoreNode } from "./store-node.ts";
 
 /** Runs until the member stops, or until it finds more damage than single values. */
@@ -13,10 +20,13 @@ export function runScrubLoop(node: StoreNode): void {
   const { metrics, logger } = options.telemetry;
   const passes = metrics.counter("keelson_store_scrubs_total", "Complete checks of the index, or of the value log.");
   const parts = (["index", "log"] as const).map((part) => ({ part, steps: scrub[part]() }));
+  let appliedBefore = Infinity;
   const round = async (): Promise<void> => {
+    const stepsMax = state.appliedIndex - appliedBefore > scrubBusyEntries ? scrubStepsWhileBusy : scrubStepsPerRound;
+    appliedBefore = state.appliedIndex;
     await readInBackground(node, scrub.presence());
     for (const pass of parts) {
-      if (!(await readInBackground(node, pass.steps, scrubStepsPerRound))) continue;
+      if (!(await readInBackground(node, pass.steps, stepsMax))) continue;
       passes.add(1, { part: pass.part });
       pass.steps = scrub[pass.part]();
     }

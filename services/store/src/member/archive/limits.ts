@@ -52,4 +52,4 @@ export const transferBytes = 256 * 1024;
  * bytes of segments. After a larger segment it leaves out rounds.
  */
 export const scrubRoundMs = 10_000;
-export const scrubBytesPerRound = 16 * 1024 * 1024;
+export const scrubBytesPerRound = 4 * 1024 * 1024;

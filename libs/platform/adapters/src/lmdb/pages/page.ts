@@ -69,16 +69,36 @@ export class Page {
     return this.valueLength(node) + this.flagsOf(node) * 2 ** 32;
   }
 
-  /** Compares a node's key with `key`, as bytes. */
-  compareKey(node: number, key: Uint8Array): number {
-    const start = this.keyStart(node);
-    const length = this.keyEnd(node) - start;
-    const shared = Math.min(length, key.length);
-    for (let i = 0; i < shared; i++) {
-      const difference = (this.bytes[start + i] as number) - (key[i] as number);
-      if (difference !== 0) return difference;
+  /**
+   * Finds a key among the nodes from the index `first` on. Returns its index, or else the bitwise complement of the index that it
+   * would have. The nodes between two that share a prefix with the key share it too, so it is not compared again.
+   */
+  search(key: Uint8Array, first: number): number {
+    const { bytes } = this;
+    let low = first;
+    let high = this.nodeCount;
+    let sharedBelow = 0;
+    let sharedAbove = 0;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      const node = this.node(middle);
+      const start = this.keyStart(node);
+      const length = this.keyEnd(node) - start;
+      const shorter = Math.min(length, key.length);
+      let shared = Math.min(sharedBelow, sharedAbove);
+      while (shared < shorter && bytes[start + shared] === key[shared]) shared++;
+      const order =
+        shared < shorter ? (bytes[start + shared] as number) - (key[shared] as number) : length - key.length;
+      if (order === 0) return middle;
+      if (order < 0) {
+        low = middle + 1;
+        sharedBelow = shared;
+      } else {
+        high = middle;
+        sharedAbove = shared;
+      }
     }
-    return length - key.length;
+    return ~low;
   }
 
   #u16(at: number): number {

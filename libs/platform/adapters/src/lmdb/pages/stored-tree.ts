@@ -1,6 +1,6 @@
 // Reads the rows of one committed tree. Every page that it uses has the checksum that tree-checker.ts has recorded, so it
 // returns each row of that commit and no other, or throws DamageError.
-import { allocateBytes, emptyBytes, firstPassing, must } from "@keelson/base";
+import { allocateBytes, emptyBytes, must } from "@keelson/base";
 import type { Change } from "../change-layer.ts";
 import { nodeFlags, type Page, readU64 } from "./page.ts";
 import type { CheckedPage, PageFile } from "./page-file.ts";
@@ -92,9 +92,8 @@ export class StoredTree {
     while (checked?.kind === "branch") checked = checked.children[childFor(this.#file.page(checked), key)];
     if (checked === undefined) return undefined;
     const page = this.#file.page(checked);
-    const index = firstNodeFrom(page, key);
-    const isFound = index < page.nodeCount && page.compareKey(page.node(index), key) === 0;
-    return isFound ? read(this.#file, checked, page, page.node(index)) : undefined;
+    const index = page.search(key, 0);
+    return index < 0 ? undefined : read(this.#file, checked, page, page.node(index));
   }
 
   *#spans(checked: CheckedPage | undefined, { from, to, reverse }: Bounds): Generator<Span, void> {
@@ -118,11 +117,13 @@ export class StoredTree {
 
 /** The index of the child of a branch under which the key belongs. */
 function childFor(branch: Page, key: Uint8Array): number {
-  return firstPassing(1, branch.nodeCount, (i) => branch.compareKey(branch.node(i), key) > 0) - 1;
+  const index = branch.search(key, 1);
+  return index < 0 ? ~index - 1 : index;
 }
 
 function firstNodeFrom(leaf: Page, key: Uint8Array): number {
-  return firstPassing(0, leaf.nodeCount, (i) => leaf.compareKey(leaf.node(i), key) >= 0);
+  const index = leaf.search(key, 0);
+  return index < 0 ? ~index : index;
 }
 
 function valueOf(file: PageFile, leaf: CheckedPage, page: Page, node: number): Uint8Array {
