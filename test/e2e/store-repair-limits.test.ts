@@ -185,6 +185,14 @@ test("a replica returns as a replica, and the first member of a grown store foun
     await store.ready();
     expect((await store.channel(member).unary(KV.Range, { key })).count).toBe(1);
   }
+  // Peers that dial too late.
+  await store.kill(1);
+  for (const member of [2, 3, 4]) store.signal(member, "SIGSTOP");
+  store.loseDisk(1);
+  store.spawn(1);
+  expect((await retried(() => store.channel(1).unary(KV.Range, { key }))).count).toBe(0);
+  for (const member of [2, 3, 4]) store.signal(member, "SIGCONT");
+  await expect.poll(async () => (await store.channel(1).unary(KV.Range, { key })).count, patiently).toBe(1);
   expect(await store.channel(4).unary(storepb.Replicas.Status, {})).toMatchObject({ isReplica: true });
   expect((await store.channel(1).unary(Cluster.MemberList, { linearizable: true })).members).toHaveLength(4);
 });

@@ -21,6 +21,8 @@ export class PeerNetwork {
   readonly access: PeerAccess;
   /** Of the data directory and the WAL's; empty if the host cannot tell. */
   readonly mountPoints: readonly string[];
+  /** The peer URLs of the last process that has dialled this member without being a known peer. */
+  strangerUrls: readonly string[] = [];
   readonly #world: StoreWorld;
   readonly #config: StoreConfig;
   readonly #serverTls: LiveTls | undefined;
@@ -45,6 +47,7 @@ export class PeerNetwork {
       serverTls: this.#serverTls,
       clientTls: this.access.tls,
       urlsOf: (peer) => this.access.addresses.urlsOf(peer),
+      onStranger: (urls) => (this.strangerUrls = urls),
       registrations,
     });
   }

@@ -54,6 +54,8 @@ export interface RpcPeerTransportOptions {
   readonly clientTls: Partial<TlsMaterial> | undefined;
   /** Resolves a peer's addresses before each dial. Default: its URLs. */
   readonly urlsOf?: (peer: PeerAddress) => readonly string[];
+  /** Gets the peer URLs in the handshake of anybody who is no known peer, also if it is then rejected. */
+  readonly onStranger?: (urls: readonly string[]) => void;
   /** Further RPCs to serve to peers. */
   readonly registrations?: readonly RpcRegistration[] | undefined;
 }
@@ -255,6 +257,7 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
     const { identity, handler } = this.#running();
     if (greeting === undefined) throw new RpcError(rpcStatus.invalidArgument, "the first frame must be a handshake");
     const { clusterId, memberId, bootId, to } = greeting;
+    if (!this.#links.has(memberId)) this.#options.onStranger?.(usableUrls(greeting.peerUrls));
     if (clusterId !== identity.clusterId || to !== identity.memberId || memberId === identity.memberId) {
       this.#options.telemetry.logger.log("warn", "rejected a peer with a cluster or member id mismatch", {
         from: memberId.toString(16),

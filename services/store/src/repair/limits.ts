@@ -23,6 +23,9 @@ export const waitingNextMs = 60_000;
 
 /** Peers dial a member every 250 ms. One whose flags name no peer waits this long for them before it founds a store. */
 export const firstStartListenMs = 350;
+/** It still heeds them for this long afterwards, at this interval. Later its own writes count for more. */
+export const foundingDoubtMs = 30_000;
+export const foundingCheckMs = 100;
 /** How often a member whose log is still empty asks its peers whether it has run before. */
 export const earlierRunCheckMs = 2_000;
 /** How long a damaged member waits to hear from any peer, if it may have none. */

@@ -32,6 +32,7 @@ export function peerRepairService(options: PeerServiceOptions): RpcRegistration[
     return node;
   };
   return [
+    unary(PeerRepair.Identify, async () => ({ token: options.token })),
     unary(PeerRepair.Rejoin, async (request) => {
       await replace(nodeOf(request), request, options);
       return {};
@@ -78,9 +79,7 @@ function requireCluster(request: { readonly clusterId: bigint }, clusterId: bigi
 
 async function replace(node: StoreNode, request: storepb.RejoinRequest, options: PeerServiceOptions): Promise<void> {
   const { group, barrier } = node;
-  const { lostId, id, peerUrls, isLearner, token } = request;
-  if (token !== undefined && token !== options.token)
-    throw new RpcError(rpcStatus.permissionDenied, "--initial-cluster-token is that of another cluster");
+  const { lostId, id, peerUrls, isLearner } = request;
   if (id === 0n || peerUrls.length === 0 || peerUrls.some((url) => parseStoreUrl(url) === undefined))
     throw new RpcError(rpcStatus.invalidArgument, "a member needs an ID and peer URLs");
   await barrier.wait();

@@ -6,7 +6,7 @@ import { RpcError, type RpcRegistration, rpcStatus, unary } from "@keelson/ports
 import { hexId, isReplica, type Member, memberIdFrom, readLogOwner } from "@keelson/replication";
 import { storepb } from "@keelson/wire";
 import { readIdentity } from "../identity.ts";
-import { firstIdentity, identityFile, writeIdentity } from "../member/store-identity.ts";
+import { identityFile, writeIdentity } from "../member/store-identity.ts";
 import { unrepairable } from "./damage-note.ts";
 import { peerChangeMs, peersListenMs } from "./limits.ts";
 import type { PeerAnswer, PeerSurvey } from "./peer-survey.ts";
@@ -65,7 +65,9 @@ export class Rejoin {
   async attempt(forMs: number): Promise<string | undefined> {
     const { note } = this.#parts;
     const all = await this.#survey.ask();
-    const answers = all.filter(({ clusterId }) => this.#owners.every((owner) => owner.clusterId === clusterId));
+    const isOwners = ({ clusterId }: PeerAnswer): boolean =>
+      this.#owners.every((owner) => owner.clusterId === clusterId);
+    const answers = this.#owners.length > 0 ? all.filter(isOwners) : await this.#survey.fittingFlags(all);
     const [newest] = answers;
     if (newest === undefined) {
       if (all.length > 0)
@@ -115,14 +117,12 @@ export class Rejoin {
     const { config } = this.#parts;
     const problems: string[] = [];
     for (const { url, clusterId } of answers) {
-      const isProven = this.#owners.length > 0 || isFlagsCluster(config, clusterId);
       const request = {
         clusterId,
         lostId: lost.id,
         id: this.#id,
         peerUrls: [...config.advertisePeerUrls],
         isLearner: lost.isLearner,
-        token: isProven ? undefined : config.token,
       };
       try {
         await atPeer(this.#parts, url, (peer) =>
@@ -133,7 +133,6 @@ export class Rejoin {
       } catch (error) {
         if (!(error instanceof RpcError)) throw error;
         if (error.status === rpcStatus.alreadyExists) throw duplicate(lost);
-        if (error.status === rpcStatus.permissionDenied) throw new AppError("store.cannot-join", otherCluster(answers));
         problems.push(
           `${url}: ${error.status === rpcStatus.unimplemented ? "it cannot repair others" : messageOf(error)}`,
         );
@@ -156,11 +155,6 @@ export class Rejoin {
       initialConfIndex: mark.confIndex,
     });
   }
-}
-
-/** Flags that join a cluster describe any. Those of a new one describe another ID than it has after a restore. */
-export function isFlagsCluster(config: RepairParts["config"], clusterId: bigint): boolean {
-  return config.initialClusterState === "existing" || firstIdentity(config).clusterId === clusterId;
 }
 
 function isBelow(path: string, directory: string): boolean {

@@ -13,9 +13,9 @@ import { atPeer, type RepairParts, untilDone } from "./repair-parts.ts";
 
 /** Resolves with false if the service stops first. Throws AppError if there is no repair. */
 export async function repairLog(parts: RepairParts): Promise<boolean> {
-  const { note, config, network } = parts;
+  const { note, network } = parts;
   if (note.kind === "log" && (await mendSmallFile(parts))) return true;
-  const survey = new PeerSurvey(config, network);
+  const survey = new PeerSurvey(parts);
   const rejoin = await Rejoin.create(parts, survey);
   const mend = note.kind === "log" && note.code === "wal.damaged" ? await readDamagedWal(parts) : undefined;
   const registrations = [survey.registration, rejoin.registration];

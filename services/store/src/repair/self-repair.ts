@@ -21,7 +21,7 @@ import type { StoreNode } from "../member/store-node.ts";
 import type { PeerNetwork } from "../peer-network.ts";
 import type { StoreWorld } from "../world.ts";
 import { type DamageNote, noteFile, noteOf, readNote, removeNote, type RepairKind } from "./damage-note.ts";
-import { findEarlierRun, findEarlierRunLater } from "./empty-directory.ts";
+import { findEarlierRun, findEarlierRunLater, findEarlierRunOfFounder } from "./empty-directory.ts";
 import { attemptPauseMinMs, setAsideCheckMs, setAsideKeptMs } from "./limits.ts";
 import { repairDatabase } from "./repair-database.ts";
 import { RepairHistory } from "./repair-history.ts";
@@ -40,6 +40,8 @@ export class SelfRepair {
   readonly #history: RepairHistory;
   readonly #scope: OwnedScope;
   #underWay: Pick<DamageNote, "kind" | "cause"> | undefined;
+  /** The data directory was empty when this process started. */
+  #wasEmpty = false;
   #isRestarting = false;
 
   constructor(world: StoreWorld, config: StoreConfig, network: PeerNetwork) {
@@ -120,9 +122,11 @@ export class SelfRepair {
     };
     // In the member's scope, because only the member's stop ends a purge that waits for a leader.
     if (this.#world.repair !== undefined) options.scope.run("wal-scrub", (own) => scrubWal(node, own, walRepairs));
-    if (this.#world.repair !== undefined && group.status().lastIndex === 0)
+    const isFounder = this.#wasEmpty && group.status().members.length === 1 && this.#config.tellsPeerUrls;
+    if (this.#world.repair !== undefined && (isFounder || group.status().lastIndex === 0))
       scope.run("earlier-run", async () => {
-        this.#restartFor(await findEarlierRunLater({ config: this.#config, network: this.#network, scope }, group));
+        const find = isFounder ? findEarlierRunOfFounder : findEarlierRunLater;
+        this.#restartFor(await find({ config: this.#config, network: this.#network, scope }, group));
       });
     scope.run("set-aside", () => this.#limitSetAside(node));
     // A new member's state is empty, and has no users either. Unlike one that a person has added, it has clients already.
@@ -160,10 +164,14 @@ export class SelfRepair {
     const note = await readNote(disk, dataDir);
     const isOverruled = this.#goesOnAlone && note?.isSetAside !== true;
     const isEmpty = await isEmptyDirectory(disk, this.#config);
-    if (note !== undefined && (isOverruled || isEmpty || !note.isLasting)) await removeNote(disk, dataDir);
+    this.#wasEmpty = isEmpty;
+    if (note !== undefined && (isOverruled || !note.isLasting)) await removeNote(disk, dataDir);
     if (isOverruled) return undefined;
     this.#history.requireSoundDisk();
-    return isEmpty ? findEarlierRun({ config: this.#config, network: this.#network, scope: this.#scope }) : note;
+    if (!isEmpty) return note;
+    // The directory was emptied under a running member, so this is no first start, whoever answers.
+    if (note !== undefined) return { ...note, kind: "member", wasEmpty: true };
+    return findEarlierRun({ config: this.#config, network: this.#network, scope: this.#scope });
   }
 
   async #repair(note: DamageNote, claimIdentity: () => Promise<StoreIdentity>): Promise<boolean> {

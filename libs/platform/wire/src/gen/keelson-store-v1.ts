@@ -1905,7 +1905,6 @@ export type RejoinRequest = {
   readonly id: bigint;
   readonly peerUrls: readonly string[];
   readonly isLearner: boolean;
-  readonly token: string | undefined;
 };
 
 export const RejoinRequest = {
@@ -1932,10 +1931,6 @@ export const RejoinRequest = {
       w.uint32(40);
       w.bool(m.isLearner);
     }
-    if (m.token !== undefined) {
-      w.uint32(50);
-      w.string(m.token);
-    }
   },
   encode(message: Init<RejoinRequest>): Uint8Array {
     const w = new ByteWriter();
@@ -1948,7 +1943,6 @@ export const RejoinRequest = {
     let id: bigint = 0n;
     let peerUrls: string[] = [];
     let isLearner: boolean = false;
-    let token: string | undefined = undefined;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -1972,15 +1966,11 @@ export const RejoinRequest = {
           isLearner = r.bool();
           break;
         }
-        case 50: {
-          token = r.string();
-          break;
-        }
         default:
           r.skip(key);
       }
     }
-    return { clusterId, lostId, id, peerUrls, isLearner, token };
+    return { clusterId, lostId, id, peerUrls, isLearner };
   },
   decode(bytes: Uint8Array): RejoinRequest {
     return RejoinRequest.read(new ByteReader(bytes));
@@ -2052,6 +2042,7 @@ export const IdentifyRequest = {
 
 export type IdentifyResponse = {
   readonly id: bigint;
+  readonly token: string;
 };
 
 export const IdentifyResponse = {
@@ -2059,6 +2050,10 @@ export const IdentifyResponse = {
     if (m.id !== undefined && m.id !== 0n) {
       w.uint32(8);
       w.bigint64(m.id);
+    }
+    if (m.token !== undefined && m.token !== "") {
+      w.uint32(18);
+      w.string(m.token);
     }
   },
   encode(message: Init<IdentifyResponse>): Uint8Array {
@@ -2068,6 +2063,7 @@ export const IdentifyResponse = {
   },
   read(r: ByteReader): IdentifyResponse {
     let id: bigint = 0n;
+    let token: string = "";
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -2075,11 +2071,15 @@ export const IdentifyResponse = {
           id = r.biguint64();
           break;
         }
+        case 18: {
+          token = r.string();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { id };
+    return { id, token };
   },
   decode(bytes: Uint8Array): IdentifyResponse {
     return IdentifyResponse.read(new ByteReader(bytes));
