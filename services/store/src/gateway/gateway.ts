@@ -184,7 +184,11 @@ async function serveStream(codec: Codec, texts: AsyncGenerator<string>, { call, 
  * Sends one line of a stream. As in a watch's response, the first piece has all fields but the last, which is a list, and each
  * further piece has only items of that list.
  */
-async function sendInPieces(codec: Codec, message: RpcPieces, { call, answer }: Ends): Promise<void> {
+async function sendInPieces(
+  codec: Codec,
+  message: RpcPieces,
+  { call, answer }: Pick<Ends, "call" | "answer">,
+): Promise<void> {
   if (answer.collectsLines) refuseIfTooLarge(message);
   let pieces = 0;
   for await (const piece of message.pieces) {
