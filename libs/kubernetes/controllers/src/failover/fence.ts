@@ -38,7 +38,7 @@ import { isMassFailure, withheld } from "./brake.ts";
 import { declaredPods, fencedReason, planFencedPods } from "./fenced-pods.ts";
 import { canMove } from "./movable.ts";
 
-/** What this leader has observed of a `revoking` fence. Times are monotonic, and a new leader starts anew. */
+/** What this leader has observed of a `revoking` fence. Times are monotonic, and a new leader starts again. */
 type Observed = {
   readonly id: string;
   /** When the view first showed the fence. */
