@@ -1,12 +1,11 @@
 // A cluster in bad shape that has lost no machine: no node may be avoided, and no connection cut.
-import { spawn } from "node:child_process";
-import { availableParallelism } from "node:os";
 import { messageOf } from "@keelson/base";
 import { becomes } from "../becomes.ts";
 import { isExposed, type ProbeRecord } from "../checkers/connections.ts";
 import { type ApplicationCluster, startLimitMs } from "../cluster/application-cluster.ts";
 import type { ApplicationScenario, ApplicationStage } from "../contract.ts";
 import { dropAtRandom, framesDropped, repairNetwork } from "../faults/machine-network.ts";
+import { saturateCpus } from "../faults/starve.ts";
 import { planHeldConnections, startProbes } from "../traffic/application-clients.ts";
 
 const lossPercent = 2;
@@ -24,13 +23,6 @@ async function countLosses({ lab, machines }: ApplicationCluster): Promise<numbe
 async function isMonitoring(cluster: ApplicationCluster): Promise<boolean> {
   const all = await Promise.all(cluster.machines.map((name) => cluster.metrics(name, proxyMetricsPort)));
   return all.every((metrics) => /^keelson_proxy_unmonitored_nodes 0$/m.test(metrics));
-}
-
-/** Starts one busy loop for each CPU, at this process's priority. They end by themselves if this process is killed. */
-function saturateCpus(): () => void {
-  const loop = `while kill -0 ${process.pid}; do :; done`;
-  const burners = Array.from({ length: availableParallelism() }, () => spawn("sh", ["-c", loop], { stdio: "ignore" }));
-  return () => burners.forEach((burner) => burner.kill("SIGKILL"));
 }
 
 function isCut({ attempts }: ProbeRecord): boolean {
@@ -98,5 +90,7 @@ export const overloadScenario: ApplicationScenario = {
   objectiveMs: undefined,
   objective: "none",
   seconds: 120,
+  // An agent that is back within seconds is no problem.
+  isAlerted: (label) => label.startsWith("power cut"),
   run: overloadWithConnections,
 };

@@ -62,7 +62,11 @@ export const nightlyParts: readonly NightlyPart[] = [
     testFiles("machines-upgrades", 35, "several machines: upgrades, new settings and a new CA"),
     testFiles("machines-recovery", 35, "several machines: restores from backups, and takeovers by a standby"),
     testFiles("machines-network", 25, "several machines: addresses, firewalls, DNS and load balancers"),
-    testFiles("machines-failover", 20, "several machines: fenced pods never run twice, through 37 faults"),
+    testFiles(
+      "machines-failover",
+      40,
+      "several machines: fenced pods never run twice, and lesser trouble replaces none",
+    ),
     testFiles("machines-operations", 35, "several machines: init, join, reset, status, drills, images and volumes"),
   ]),
   testFiles("nodes", 37, "nodes with real containers under faults"),

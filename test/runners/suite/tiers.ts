@@ -41,7 +41,7 @@ export const groups: readonly Group[] = [
       "test/e2e/machines-{address,containers,dns-scaling,dual-stack,firewall,floating-ip,load-balancer}.test.ts",
     ],
   },
-  { name: "machines-failover", tier: "machines", include: ["test/e2e/machines-failover.test.ts"] },
+  { name: "machines-failover", tier: "machines", include: ["test/e2e/machines-{failover,no-replacement}.test.ts"] },
   { name: "machines-operations", tier: "machines", include: ["test/e2e/machines*.test.ts"] },
   {
     name: "e2e-store",
