@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterStatus } from "@keelson/machine";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFailed, onTestFinished, test } from "vitest";
 import { awaitAnswers, deployApplication, podsOf } from "../fixtures/machines/application.ts";
 import { Lab, outputOf } from "../fixtures/machines/lab.ts";
 import { type LabMachine, MachineLab } from "../fixtures/machines/machine-lab.ts";
@@ -13,7 +13,7 @@ import { whyNoMachine } from "./offline-machine.ts";
 
 const names = ["cp-1", "cp-2", "cp-3", "worker-1"];
 const storeFolder = "/var/lib/keelson/data/store";
-const limitMs = 240_000;
+const limitMs = 150_000;
 const patience = { timeout: limitMs, interval: 1_000 };
 
 describe.skipIf(whyNoMachine() !== undefined)("three control planes and a worker", { timeout: 600_000 }, () => {
@@ -46,9 +46,12 @@ describe.skipIf(whyNoMachine() !== undefined)("three control planes and a worker
     const before = await memberIdOf(name);
     const marker = `before-${before}`;
     await lab.kubectl("cp-3", "create", "configmap", marker);
+    onTestFailed(
+      async () => void process.stdout.write(await shell(name, "tail -n 30 /var/lib/keelson/logs/s[tu]*.log")),
+    );
     const startedMs = performance.now();
     await damage();
-    await eventually("a new member", async () => ![undefined, before].includes(await memberIdOf(name)), limitMs);
+    await expect.poll(async () => (await memberIdOf(name)) ?? before, patience).not.toBe(before);
     await lab.awaitProcesses(name);
     process.stdout.write(`${name} is ready after ${Math.round((performance.now() - startedMs) / 1_000)} s\n`);
     await awaitWhole();
@@ -152,9 +155,8 @@ test.skipIf(!onPath("kubectl"))("a lone control plane waits for a backup", { tim
     expect((await runCommand("find", [join(only.dataDir, "data/store"), "-type", "f"])).out).toBe("");
   };
 
-  // The agent that `init` has started would give the store the same flags again.
+  // The member still has the flags that have created the cluster, and restarts itself with them.
   await runCommand("rm", ["-rf", join(only.dataDir, "data/store")]);
-  await keelson("kill", "store", "--data-dir", only.dataDir);
   await expectWaiting();
 
   lab.powerCut(only);

@@ -12,6 +12,7 @@ import {
   createNodeSecrets,
   createZstd,
   diskSpace,
+  hasRestarted,
   lastWrittenMs,
   lockDirectory,
   mountPointOf,
@@ -28,7 +29,7 @@ import {
 import { archiveDirectory } from "@keelson/archive";
 import { AppError, messageOf, must } from "@keelson/base";
 import { configFileOf } from "./config-file.ts";
-import { parseStoreConfig, storeHelp } from "./config.ts";
+import { parseStoreConfig, type StoreConfig, storeHelp } from "./config.ts";
 import { identityFile } from "./member/store-identity.ts";
 import { damageNoteFile } from "./repair/damage-note.ts";
 import { repairHistoryFile } from "./repair/repair-history.ts";
@@ -62,6 +63,14 @@ function writeNow({ path, text }: { readonly path: string; readonly text: string
   }
 }
 
+/**
+ * A member that restarts to repair itself has had a store. If its files were erased and its flags name no peer to tell it so, it
+ * would found a second, empty one, at an address that its clients know.
+ */
+function withoutFounding(config: StoreConfig): StoreConfig {
+  return config.initialCluster.length > 1 ? config : { ...config, initialClusterState: "existing" };
+}
+
 useNativeCrc32c();
 
 await runMain({
@@ -74,7 +83,8 @@ await runMain({
     const { parseYaml } = await import("@keelson/process/yaml");
     return parseStoreConfig(argv, env, (path) => parseYaml(readTextFile(path)));
   },
-  create: (world, config) => {
+  create: (world, given) => {
+    const config = hasRestarted ? withoutFounding(given) : given;
     const { logger, metrics } = world.telemetry;
     const commits = metrics.histogram(
       "etcd_disk_backend_commit_duration_seconds",

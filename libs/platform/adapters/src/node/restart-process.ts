@@ -3,7 +3,10 @@ import { closeSync, readdirSync, readlinkSync } from "node:fs";
 import { exitAtOnce } from "./exit-at-once.ts";
 
 /** As the process got it. `takeServiceManager` removes systemd's variables later. */
-const environment = { ...process.env };
+const environment = { ...process.env, KEELSON_RESTARTED_PID: String(process.pid) };
+
+/** Whether `restartProcess` has started this program. A child inherits the variable, but not the pid. */
+export const hasRestarted = process.env["KEELSON_RESTARTED_PID"] === String(process.pid);
 
 /** Runs no exit handler, and waits for nothing. Where there is no execve(2), it exits with 1, for a supervisor. */
 export function restartProcess(): never {

@@ -9,7 +9,7 @@ export { lockDirectory } from "../node/directory-lock.ts";
 export { lastWrittenMs } from "../node/last-written.ts";
 export { diskSpace, requireFreeSpace } from "../node/free-space.ts";
 export { mountPointOf } from "../node/mount-point.ts";
-export { restartProcess } from "../node/restart-process.ts";
+export { hasRestarted, restartProcess } from "../node/restart-process.ts";
 export { writeWhole } from "../node/whole-file.ts";
 export { createNodeNames } from "../node/names.ts";
 export { useNativeCrc32c } from "../node/native-crc32c.ts";
