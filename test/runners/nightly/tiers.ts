@@ -59,15 +59,23 @@ export const nightlyParts: readonly NightlyPart[] = [
     testFiles("e2e-commands", 25, "the packages, the manual, local clusters, test clusters and keelson chaos"),
   ]),
   ...tier("machines", [
-    testFiles("machines-upgrades", 35, "several machines: upgrades, new settings and a new CA"),
-    testFiles("machines-recovery", 35, "several machines: restores from backups, and takeovers by a standby"),
-    testFiles("machines-network", 25, "several machines: addresses, firewalls, DNS and load balancers"),
+    testFiles("machines-upgrades", 40, "several machines: upgrades, reboots, new settings and a new CA"),
+    testFiles(
+      "machines-recovery",
+      43,
+      "several machines: wiped disks, restores from backups, and takeovers by a standby",
+    ),
+    testFiles("machines-network", 29, "several machines: addresses, firewalls, DNS and load balancers"),
     testFiles(
       "machines-failover",
       40,
       "several machines: fenced pods never run twice, and lesser trouble replaces none",
     ),
-    testFiles("machines-operations", 35, "several machines: init, join, reset, status, drills, images and volumes"),
+    testFiles(
+      "machines-operations",
+      44,
+      "several machines: init, join, reset, status, drills, images, volumes and databases",
+    ),
   ]),
   testFiles("nodes", 37, "nodes with real containers under faults"),
   {

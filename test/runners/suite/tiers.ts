@@ -27,18 +27,20 @@ export const groups: readonly Group[] = [
   {
     name: "machines-upgrades",
     tier: "machines",
-    include: ["test/e2e/machines-{upgrade*,releases,reconfigure-all,flag-files,ca-rotation}.test.ts"],
+    include: ["test/e2e/machines-{upgrade*,releases,reboot,reconfigure-all,flag-files,ca-rotation}.test.ts"],
   },
   {
     name: "machines-recovery",
     tier: "machines",
-    include: ["test/e2e/machines-{all-lost,continuous-backup,default-backup,disaster,feed,standby*,survivors}.test.ts"],
+    include: [
+      "test/e2e/machines-{all-lost,continuous-backup,default-backup,disaster,feed,standby*,survivors,wiped}.test.ts",
+    ],
   },
   {
     name: "machines-network",
     tier: "machines",
     include: [
-      "test/e2e/machines-{address,containers,dns-scaling,dual-stack,firewall,floating-ip,load-balancer}.test.ts",
+      "test/e2e/machines-{address,containers,dns-scaling,dual-stack,firewall,floating-ip*,load-balancer}.test.ts",
     ],
   },
   { name: "machines-failover", tier: "machines", include: ["test/e2e/machines-{failover,no-replacement}.test.ts"] },
