@@ -1,3 +1,3 @@
 // The public API of the pod network service.
 export { createPodNetworkService } from "./service.ts";
-export { Witness, type WitnessKernel } from "./fence/witness.ts";
+export { Witness } from "./fence/witness.ts";

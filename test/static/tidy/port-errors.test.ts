@@ -11,7 +11,7 @@ const others: ReadonlySet<string> = new Set(["api.unreachable", "raft.unreachabl
 test("adapters and simulator throw the codes that the ports name", () => {
   const pattern = /"((?:api|bus|dir|disk|files?|http|jwt|net|program|raft|sim|storage)\.[a-z-]+)"/g;
   const thrown = readSources()
-    .filter(({ path }) => /^libs\/platform\/(adapters|sim)\/src\//.test(path) && !isTest(path))
+    .filter(({ path }) => /^libs\/platform\/((adapters|sim)\/src\/|ports\/src\/damage)/.test(path) && !isTest(path))
     .flatMap(({ path, text }) => [...text.matchAll(pattern)].map(([, code = ""]) => ({ path, code })));
   expect(thrown.filter(({ code }) => !named.has(code) && !others.has(code))).toEqual([]);
   expect([...named].filter((code) => !thrown.some((one) => one.code === code))).toEqual([]);

@@ -162,11 +162,11 @@ test("so is a page whose last write was lost, and a file that was cut", { timeou
   const { directory, path, commits, file } = await recorded(prng);
   const outcomes: string[] = [];
   for (let at = 2 * pageBytes; at < file.length; at += pageBytes) {
-    const pageOf = (bytes: Buffer): Buffer => bytes.subarray(at, at + pageBytes);
-    const stale = commits.findLast((commit) => !pageOf(commit.file).equals(pageOf(file)));
+    const readPage = (bytes: Buffer): Buffer => bytes.subarray(at, at + pageBytes);
+    const stale = commits.findLast((commit) => !readPage(commit.file).equals(readPage(file)));
     writeFileSync(
       path,
-      Buffer.from(file).fill(stale && at < stale.file.length ? pageOf(stale.file) : 0, at, at + pageBytes),
+      Buffer.from(file).fill(stale && at < stale.file.length ? readPage(stale.file) : 0, at, at + pageBytes),
     );
     outcomes.push(await outcome(directory, commits, prng));
   }

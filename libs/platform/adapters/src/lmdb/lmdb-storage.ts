@@ -19,19 +19,13 @@ import {
 import { diskSpace } from "../node/free-space.ts";
 import { CheckedDatabase, inSteps } from "./checked-database.ts";
 import { hasChecksumMark, setChecksumMark } from "./checksum-mark.ts";
+import { CommitSchedule } from "./commit-schedule.ts";
 import { abandonCompactCopy, installCompactCopy, removeCompactCopy, writeCompactCopy } from "./compact-copy.ts";
 import { databaseBytes, pageBytesOf, reasonOf, type Root } from "./environment.ts";
 import { FileReserve } from "./file-reserve.ts";
 import {
   backlogBytesMax,
-  burstChangesMin,
-  calmMs,
-  commitBytesMax,
-  commitChangesMax,
-  commitDelayMs,
-  commitFileBytesMax,
   commitRoomShare,
-  commitRowsMax,
   commitSpareBytes,
   copyBytesMax,
   criticalPressureBytes,
@@ -92,8 +86,7 @@ class LmdbStorage implements OrderedStorage {
   #commit: Promise<void> | undefined;
   /** The next commit has begun, or there will be none. */
   #nextCommit = Promise.withResolvers<void>();
-  #timer: NodeJS.Timeout | undefined;
-  #calmTimer: NodeJS.Timeout | undefined;
+  readonly #commits = new CommitSchedule(this.#open, () => this.#beginCommit());
   #failure: AppError | undefined;
   #closing = false;
   #closed = false;
@@ -214,8 +207,7 @@ class LmdbStorage implements OrderedStorage {
       await this.flush().catch(unlessDiskFull); // the changes are replayed from the Raft log
     } finally {
       this.#closed = true;
-      clearTimeout(this.#timer);
-      clearTimeout(this.#calmTimer);
+      this.#commits.stop();
       const bytes = databaseBytes(this.#root);
       await this.files.close();
       this.#snapshots.expireAll();
@@ -272,30 +264,8 @@ class LmdbStorage implements OrderedStorage {
   #schedule(): void {
     if (this.#commit !== undefined || !this.#written || this.#failure !== undefined || this.#closed) return;
     if (this.#isFull) return; // the retry is scheduled
-    const isLarge =
-      this.#unsealedBytes >= commitBytesMax ||
-      this.files.uncommittedBytes >= commitFileBytesMax ||
-      this.#open.rows >= commitRowsMax ||
-      this.#open.count >= commitChangesMax;
-    if (isLarge || this.#needsRoom(commitRoomShare)) {
-      clearTimeout(this.#timer);
-      this.#timer = undefined;
-      this.#beginCommit();
-    } else {
-      this.#timer ??= setTimeout(() => {
-        this.#timer = undefined;
-        if (this.#commit === undefined && this.#written) this.#beginCommit();
-      }, commitDelayMs);
-      if (this.#open.count >= burstChangesMin) this.#calmTimer ??= this.#commitWhenCalm(this.#open.count);
-    }
-  }
-
-  #commitWhenCalm(before: number): NodeJS.Timeout {
-    return setTimeout(() => {
-      this.#calmTimer = undefined;
-      if (this.#open.count === before) this.#beginCommit();
-      else if (this.#open.count >= burstChangesMin) this.#calmTimer = this.#commitWhenCalm(this.#open.count);
-    }, calmMs);
+    const needsRoom = this.#needsRoom(commitRoomShare);
+    this.#commits.changed({ bytes: this.#unsealedBytes, fileBytes: this.files.uncommittedBytes, needsRoom });
   }
 
   #beginCommit(): void {
@@ -394,11 +364,7 @@ class LmdbStorage implements OrderedStorage {
 
   #postponeCommit(): void {
     this.#isFull = true;
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => {
-      this.#timer = undefined;
-      this.#beginCommit();
-    }, diskFullRetryMs);
+    this.#commits.after(diskFullRetryMs);
     this.#defragmentation?.resolve(new AppError("storage.defragment-failed", "cannot defragment: the disk is full"));
     this.#defragmentation = undefined;
     this.#announceCommit();
