@@ -5,6 +5,7 @@ import { DamageError } from "@keelson/ports";
 import { isDiskFull } from "@keelson/replication";
 import { logPurgeMs, reclaimCheckMs, reclaimLagPauseMs, stopPurgeStepsMax, sweepPauseMs } from "./limits.ts";
 import { runScrubLoop } from "./scrub-loop.ts";
+import { readInBackground } from "./scrub-loop.ts";
 import type { StoreNode } from "./store-node.ts";
 
 /** Runs until the member stops. */
@@ -37,6 +38,8 @@ export async function purgeLog(node: StoreNode): Promise<void> {
       continue;
     }
     if (hasFlushed) throw failure("the disk has no space for a copy");
+    // A file that had a damaged value is not rewritten until a check finds that value swept or restored.
+    await readInBackground(node, state.scrub.suspects());
     // The files that have been replaced take their space until a commit.
     await state.flush().catch((error: unknown) => {
       throw isDiskFull(error) ? failure("the disk is full") : error;
