@@ -77,11 +77,12 @@ describe.skipIf(chromiumPath() === undefined)("the dashboard's views (needs chro
   test("a change's mark opens the change, and the palette has exact names first", async () => {
     const { tab } = world;
     await kubectl("scale deploy/web --replicas=3");
+    await kubectl("create configmap banner");
     await tab.visit("/timeline?namespace=shop");
     await tab.page.locator('.lane-track .mark-change[title*="scaled it from 2 to 3"]').click();
     await tab.sees(/\+\s+replicas: 3/);
     for (const [name, path] of [
-      ["item-1", "/objects/configmaps/shop/item-1"],
+      ["banner", "/objects/configmaps/shop/banner"],
       ["web", "/objects/deployments.apps/shop/web"],
     ] as const) {
       await tab.page.keyboard.press("Control+k");
