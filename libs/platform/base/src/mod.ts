@@ -48,6 +48,7 @@ export { createPrng } from "./prng.ts";
 export { parseProcessStat } from "./process-stat.ts";
 export type { Init } from "./init.ts";
 export { byteString, OrderedMap } from "./ordered-map.ts";
+export { runToEnd } from "./run-to-end.ts";
 export { shellWord } from "./shell.ts";
 export { lengthOfVarint, putVarint, readVarint } from "./varint.ts";
 export { kubernetesGitVersion, productVersion } from "./version.ts";

@@ -4,12 +4,13 @@ import {
   AppError,
   assert,
   type Init,
-  logIndex,
   type LogIndex,
+  logIndex,
   messageOf,
   must,
   type Revision,
   revision,
+  runToEnd,
   type Term,
   term,
 } from "@keelson/base";
@@ -21,7 +22,6 @@ import {
   type RangeSlice,
   rangeSlices,
   type RevisionRecord,
-  runAtOnce,
   setCurrentGeneration,
   type Steps,
   type StepSize,
@@ -85,7 +85,7 @@ export interface StoreStateOptions {
 
 /** Opens the state that `storage` holds; an empty storage is a fresh store at revision 1. */
 export function createStoreState(options: StoreStateOptions): StoreState {
-  return runAtOnce(openStoreState(options));
+  return runToEnd(openStoreState(options));
 }
 
 /** `createStoreState` in steps. It takes several to convert an old format, or to undo an interrupted entry. */
@@ -271,7 +271,7 @@ class StateMachine implements StoreState, DeferredChanges {
   }
 
   readTxn(request: etcdserverpb.TxnRequest): Outcome<Init<etcdserverpb.TxnResponse>> {
-    const outcome = runAtOnce(this.readTxnSteps(request));
+    const outcome = runToEnd(this.readTxnSteps(request));
     return outcome.ok ? ok(outcome.value.message) : outcome;
   }
 

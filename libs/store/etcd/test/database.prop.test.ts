@@ -1,8 +1,8 @@
 // Proves that etcd's database of a state has all of it: random histories are written as one, read into another store, and
 // every readable revision, every event with its previous value, leases, users and roles are the same there.
-import { createPrng, type Prng, text, utf8 } from "@keelson/base";
+import { createPrng, type Prng, runToEnd, text, utf8 } from "@keelson/base";
 import type { BoltReading } from "@keelson/bolt";
-import { runAtOnce, StepMeter } from "@keelson/mvcc";
+import { StepMeter } from "@keelson/mvcc";
 import { MemoryStorage } from "@keelson/sim";
 import { mvccpb } from "@keelson/wire";
 import { describe, expect, test } from "vitest";
@@ -136,9 +136,9 @@ test("keys that do not fit one window are put into order in several, those of on
     });
     for (const [i, revision] of revisions.entries()) {
       window.add(revision, utf8(keyOf(i)));
-      runAtOnce(window.trim());
+      runToEnd(window.trim());
     }
-    for (const found of runAtOnce(window.sort())) seen.push(`${found.revision} ${text(found.key)}`);
+    for (const found of runToEnd(window.sort())) seen.push(`${found.revision} ${text(found.key)}`);
     after = window.last;
   }
   expect(windows).toBeGreaterThan(10);

@@ -2,8 +2,7 @@
 // pauses (and that model.prop.test.ts compares with the model). In each pause of an entry it must read exactly like the
 // other before that entry, also after a crash, through a dump, and while it is swept.
 import { deepEqual } from "node:assert/strict"; // many times as fast as `toEqual` on byte arrays
-import { concatBytes, createPrng, type Init, must, type Prng, utf8 } from "@keelson/base";
-import { runAtOnce } from "@keelson/mvcc";
+import { concatBytes, createPrng, type Init, must, type Prng, runToEnd, utf8 } from "@keelson/base";
 import { MemoryStorage } from "@keelson/sim";
 import { etcdserverpb, type storepb } from "@keelson/wire";
 import { expect, test } from "vitest";
@@ -177,7 +176,7 @@ class Twins {
 function summaryOf(state: StoreState): unknown {
   const { appliedIndex, revision, stateHash, clusterTimeMs, liveBytes, compactedRevision } = state;
   const hashing = state.hashKv(0);
-  const hash = hashing.ok ? runAtOnce(hashing.value as Generator<void, unknown>) : hashing.error;
+  const hash = hashing.ok ? runToEnd(hashing.value as Generator<void, unknown>) : hashing.error;
   const small = { heads: new Map(state.heads), leases: state.leases.list() };
   return { appliedIndex, revision, stateHash, clusterTimeMs, liveBytes, compactedRevision, hash, ...small };
 }

@@ -1,8 +1,8 @@
 // Proves that dropping keys in place keeps the right ones, across pages and with keys of very different lengths.
-import { createPrng, text, utf8 } from "@keelson/base";
+import { createPrng, runToEnd, text, utf8 } from "@keelson/base";
 import { expect, test } from "vitest";
 import { KeySorter } from "./key-sorter.ts";
-import { runAtOnce, StepMeter } from "./steps.ts";
+import { StepMeter } from "./steps.ts";
 
 test("keepFirst keeps the lowest ranks, and ties in the order of their arrival", () => {
   const prng = createPrng("key sorter");
@@ -16,7 +16,7 @@ test("keepFirst keeps the lowest ranks, and ties in the order of their arrival",
       expected.push(added);
     }
     expected = expected.toSorted((a, b) => a.rank - b.rank).slice(0, 6_000);
-    expect(at(runAtOnce(sorter.keepFirst(6_000)))).toEqual(expected.at(-1));
-    expect(Array.from(runAtOnce(sorter.sort()), at)).toEqual(expected);
+    expect(at(runToEnd(sorter.keepFirst(6_000)))).toEqual(expected.at(-1));
+    expect(Array.from(runToEnd(sorter.sort()), at)).toEqual(expected);
   }
 });

@@ -14,7 +14,7 @@ export { isFiltered, rangeSlices, runRange } from "./range-query.ts";
 export type { RangeQuery, RangeResult, RangeSlice } from "./range-query.ts";
 export { scan, scanPages } from "./scan.ts";
 export type { SegmentLoader } from "./segment-loader.ts";
-export { runAtOnce, StepMeter, type Steps, type StepSize } from "./steps.ts";
+export { StepMeter, type Steps, type StepSize } from "./steps.ts";
 export { decodeU32, decodeU64, encodeU32, encodeU64, writeNumber } from "./row-keys.ts";
 export { countRecords, type LoggedEvent } from "./segment.ts";
 export { clearTables, currentGeneration, openTables, setCurrentGeneration } from "./tables.ts";

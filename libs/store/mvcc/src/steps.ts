@@ -33,11 +33,3 @@ export class StepMeter {
     return true;
   }
 }
-
-/** Runs all steps without a pause, for callers that know the work to be small or have nothing else to do. */
-export function runAtOnce<Result>(steps: Steps<Result>): Result {
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
-}

@@ -1,8 +1,7 @@
 // Proves that a write has the same effect and the same response however few of its reads fit the memory budget, and that a
 // response which is rebuilt for a session equals the original.
-import { concatBytes, createPrng, type Init, logIndex, must, type Prng, term, utf8 } from "@keelson/base";
+import { concatBytes, createPrng, type Init, logIndex, must, type Prng, runToEnd, term, utf8 } from "@keelson/base";
 import { type ApplyResult, createStoreState, encodeProposal, rebuildResponse, type StoreState } from "@keelson/etcd";
-import { runAtOnce } from "@keelson/mvcc";
 import { type RpcCallContext, RpcPieces, rpcStatus } from "@keelson/ports";
 import { createVirtualClock, MemoryStorage, silentTelemetry } from "@keelson/sim";
 import { etcdserverpb, type storepb } from "@keelson/wire";
@@ -97,7 +96,7 @@ test("a transaction without writes defers its reads too", async () => {
   for (const key of ["a", "b", "c"]) member.apply({ put: { key: utf8(key), value: new Uint8Array(2_000) } });
   const all = { requestRange: { key: utf8("a"), rangeEnd: utf8("z") } };
   const request = TxnRequest.decode(TxnRequest.encode({ success: [all, { requestTxn: { success: [all] } }] }));
-  const [held, deferred] = [undefined, 0].map((room) => runAtOnce(member.state.readTxnSteps(request, room)));
+  const [held, deferred] = [undefined, 0].map((room) => runToEnd(member.state.readTxnSteps(request, room)));
   if (held?.ok !== true || deferred?.ok !== true) throw new Error("it was refused");
   expect(deferred.value.missing).toHaveLength(2);
   expect(await member.send(txnParts(deferred.value, header))).toEqual(await member.send(txnParts(held.value, header)));

@@ -1,13 +1,12 @@
 // Proves which pods a ReplicaSet counts, adopts, makes and deletes, in which order, and what it reports.
 import { resources, type Plan, type PlanContext, type Pod, type ReplicaSet } from "@keelson/api";
-import { createPrng } from "@keelson/base";
+import { createPrng, runToEnd } from "@keelson/base";
 import { describe, expect, it } from "vitest";
 import { contextAt, noon, tableView } from "../../test/table-view.ts";
 import { censusPodsMin, objectsPerYield } from "../limits.ts";
 import { orphanPods } from "../shared/indexes.ts";
 import { controllerReference } from "../shared/owners.ts";
 import { slowStart } from "../shared/pod-from-template.ts";
-import { runToEnd } from "../shared/yielding.ts";
 import { replicaSetController } from "./controller.ts";
 import { planReplicaSet } from "./plan.ts";
 import { podsToDelete as rank } from "./ranking.ts";

@@ -1,5 +1,6 @@
 // Lets a plan over very many objects give way to other work, such as the renewal of the leader's Lease.
 import type { ControllerSpec, Yielding } from "@keelson/api";
+import { runToEnd } from "@keelson/base";
 import { objectsPerYield } from "../limits.ts";
 
 /** Calls `visit` for each item, and yields after every `perYield` of them. */
@@ -19,13 +20,6 @@ export function* filterYielding<T>(items: Iterable<T>, keep: (item: T) => boolea
   const kept: T[] = [];
   yield* forEachYielding(items, (item) => keep(item) && kept.push(item));
   return kept;
-}
-
-export function runToEnd<T>(work: Yielding<T>): T {
-  for (;;) {
-    const next = work.next();
-    if (next.done === true) return next.value;
-  }
 }
 
 /** Both forms of a plan, for a `ControllerSpec`. */

@@ -5,7 +5,7 @@
 // A commit begins only once the file has room for it; until then its changes stay in memory, where reads find them.
 import { open } from "node:fs/promises";
 import { join } from "node:path";
-import { AppError, assert, messageOf } from "@keelson/base";
+import { AppError, assert, messageOf, runToEnd } from "@keelson/base";
 import {
   DamageError,
   type DamageListener,
@@ -101,10 +101,7 @@ class LmdbStorage implements OrderedStorage {
     this.#directory = directory;
     this.#hasChecksumMark = hasChecksumMark(directory);
     checkBeforeOpening(join(directory, "data.mdb"), { mustExist: this.#hasChecksumMark || this.files.bytes > 0 });
-    const opening = this.#openDatabase({ maySkipSums: !this.#hasChecksumMark });
-    let step = opening.next();
-    while (step.done !== true) step = opening.next();
-    this.#database = step.value;
+    this.#database = runToEnd(this.#openDatabase({ maySkipSums: !this.#hasChecksumMark }));
     removeCompactCopy(directory);
     this.#rowPagesBytes = pagesPerRow * pageBytesOf(this.#root);
     this.#reserve = new FileReserve(directory);

@@ -1,10 +1,9 @@
 // Proves against a map that the log returns what was appended and not freed, through rewrites that are interrupted by
 // frees and by crashes that tear files; that space comes back; and that no damaged byte is ever returned.
 import { deepEqual } from "node:assert/strict";
-import { createPrng, must, type Prng } from "@keelson/base";
+import { createPrng, must, type Prng, runToEnd } from "@keelson/base";
 import { MemoryStorage } from "@keelson/sim";
 import { expect, test } from "vitest";
-import { runAtOnce } from "../steps.ts";
 import { EntryLog } from "./entry-log.ts";
 import { FileCopy } from "./file-copy.ts";
 import { generationFiles } from "./generation-files.ts";
@@ -119,7 +118,7 @@ test("a flipped bit anywhere in an open file is found, and never read as data", 
   for (const [at, byte] of stored.entries()) {
     stored[at] = byte ^ (1 << prng.below(8));
     expect(readAll).toThrow("is damaged");
-    expect(() => runAtOnce(scrubber.checkAll())).toThrow("is damaged");
+    expect(() => runToEnd(scrubber.checkAll())).toThrow("is damaged");
     expect(copyAll).toThrow("is damaged");
     stored[at] = byte;
   }
