@@ -140,7 +140,12 @@ async function shared({ upstream, kubectl, browser, provider }: Parts): Promise<
   const { child } = await startKeelson("dashboard", ...server, ...provider.dashboardFlags, "--json");
   const tab = new Tab(await browser.open(`${sharedUrl}/?namespace=shop`, { ignoreHTTPSErrors: true }));
   tab.page.setDefaultTimeout(30_000);
-  await using _ = { [Symbol.asyncDispose]: () => screenshot(tab.page, "upstream-shared") };
+  await using cleanup = new AsyncDisposableStack();
+  cleanup.defer(async () => {
+    await screenshot(tab.page, "upstream-shared");
+    await tab.page.close();
+    child.kill();
+  });
   // The provider's pages name a font on the internet.
   await tab.page.route(/fonts\.googleapis\.com/, (route) => route.abort());
   await tab.button("Sign in with your identity provider").click();
@@ -174,8 +179,6 @@ async function shared({ upstream, kubectl, browser, provider }: Parts): Promise<
   });
   await checkEveryAction(tab, { kubectl, done: /^Done\.$/, hasUndo: false, node: undefined });
   say(`a user of one namespace stays signed in through a 503 of the provider, and ${provider.refreshes} renewals`);
-  await tab.page.close();
-  child.kill();
 }
 
 async function throughOutages(parts: Parts): Promise<void> {
