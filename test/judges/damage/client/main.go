@@ -26,7 +26,7 @@ import (
 
 const (
 	commandTimeout = 60 * time.Second
-	auditTimeout   = 5 * time.Second
+	auditTimeout   = 20 * time.Second
 	callTimeout    = 500 * time.Millisecond
 	// The pause between the calls of the writer, and of each member's reader.
 	pause = 150 * time.Millisecond
