@@ -46,7 +46,7 @@ test("every keelson sub-command that is named exists", () => {
 
 /** Folders of a data directory, and placeholders of task guides. */
 const notInTheRepository: ReadonlySet<string> = new Set([
-  ...["wal/", "data/", "pki/", "fixtures/"],
+  ...["wal/", "data/", "pki/", "fixtures/", "damaged/"],
   ...["yourkind/plan.ts", "yourkind/controller.ts", "format-N/", "release-VERSION/"],
 ]);
 

@@ -364,7 +364,7 @@ function specOf(object: ObjectLike): Fields {
 function selects(options: Selection, object: ObjectLike): boolean {
   if (options.namespace !== undefined && options.namespace !== "" && object.metadata?.namespace !== options.namespace)
     return false;
-  const nodeName = /^spec\.nodeName=(.*)$/.exec(options.fieldSelector ?? "")?.[1];
+  const nodeName = /^spec\.nodeName=([^,]*)$/.exec(options.fieldSelector ?? "")?.[1];
   if (nodeName !== undefined) return nodeName === specOf(object)["nodeName"];
   const name = /^metadata\.name=(.*)$/.exec(options.fieldSelector ?? "")?.[1];
   return name === undefined || name === splitKey(keyOf(object)).name;

@@ -61,7 +61,12 @@ class Member {
       diskSpace: () => ({ totalBytes: 1e9, freeBytes: 1e9 }),
       onReleased: () => state.sweep(Infinity),
     });
-    const node = { state, archive: this.archive, barrier: { wait: () => Promise.resolve() }, admission: { turns } };
+    const node = {
+      state,
+      archive: this.archive,
+      barrier: { wait: () => Promise.resolve() },
+      admission: { turns, awaitRoom: () => Promise.resolve() },
+    };
     this.#services = [...historyService(node as unknown as StoreNode), ...archiveTransferService(() => this.archive)];
   }
 
