@@ -31,7 +31,7 @@ command again.
 
 ${flagsHelp(flags)}`,
   flags,
-  run: (argv, context) => {
+  run: async (argv, context) => {
     const { values, given } = readWords(flags, argv, 0);
     const { all, command, cancel } = values;
     if (!all) throw usageError("keelson reboot needs --all; to reboot one machine, drain it and use systemctl reboot");
@@ -40,6 +40,6 @@ ${flagsHelp(flags)}`,
     if (cancel && other !== undefined) throw usageError(`--cancel takes no --${other}`);
     checkMinReady(values["min-ready"]);
     const change = { kind: "reboot", ...(command !== undefined && { command }) } as const;
-    return runRollout({ kind: "reboot", values, change: cancel ? undefined : change }, context);
+    return await runRollout({ kind: "reboot", values, change: cancel ? undefined : change }, context);
   },
 };
