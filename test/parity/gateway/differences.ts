@@ -32,6 +32,20 @@ export const gatewayDifferences: readonly KnownDifference[] = [
     keelson: /has been compacted/,
   },
   {
+    reason: "etcd 3.4 checks a token while authentication is off",
+    before: [3, 5],
+    cases: /"authorization":"nonsense"/,
+    etcd: /invalid auth token/,
+    keelson: /^200/,
+  },
+  {
+    reason: "etcd 3.4 takes a body that is not UTF-8",
+    before: [3, 6],
+    cases: /Latin-1$/,
+    etcd: /^200/,
+    keelson: rejected,
+  },
+  {
     reason: "etcd 3.4 takes some values of the wrong type",
     before: [3, 6],
     cases: /:(" 1"|\[\])[\]}]+$/,
