@@ -49,9 +49,10 @@ const notGenerated: readonly (readonly [names: RegExp, reason: string])[] = [
   [/^(init|join|upgrade|backup|backup (verify|list|extract)|export|encryption rotate)$/, "the test runs them itself"],
   [/^(kubectl|at|etcdctl|crictl)$/, "they run another program, which prints what it is asked for"],
   [
-    /^(leave|reset|restore|takeover|down|stop|start|kill|pause|resume|chaos drill|certs (renew|rotate-ca)|machine .*)$/,
+    /^(leave|reset|reboot|restore|takeover|down|stop|start|kill|pause|resume|chaos drill|certs (renew|rotate-ca)|machine .*)$/,
     "they interrupt the cluster",
   ],
+  [/^notify test$/, "it needs a receiver, and reads no objects"],
   [/^(up|fork|envtest|chaos|chaos operator|node .*|store .*|test-cluster .*|relay .*)$/, "they act on other clusters"],
   [
     /^(image (load|remove|registries)|backup (schedule|continuous)|token (create|delete)|kubeconfig (create|revoke))$/,

@@ -45,6 +45,7 @@ const notGenerated: readonly (readonly [names: RegExp, reason: string])[] = [
   ],
   [/^(record|dashboard)$/, "they run until they are stopped, so this file starts them itself"],
   [/^relay( up| down)?$/, "a relay publishes the events that feed prints"],
+  [/^notify test$/, "it needs a receiver, and reads no objects"],
   [/^mcp$/, "it needs a client, with which mcp.test.ts looks for the same leaks"],
 ];
 
