@@ -19,7 +19,7 @@ const jsonCommands = {
 };
 
 /** In those files, these functions print their first argument. */
-const printers: ReadonlySet<string> = new Set(["output.json", "JSON.stringify", "machinesJson"]);
+const printers: ReadonlySet<string> = new Set(["output.json", "JSON.stringify", "statusJson"]);
 
 export function shapesOf(root: string, { libraries, commands }: ShapeSources = sourcesOf(root)): readonly string[] {
   const folder = mkdtempSync(join(tmpdir(), "keelson-shapes-"));
