@@ -29,6 +29,9 @@ export async function checkLogs(tab: Tab, kubectl: Kubectl): Promise<void> {
   await tab.visit(`${path}/logs`);
   await tab.page.locator(".log-line", { hasText: /main\s*hello from main/ }).waitFor();
   await tab.page.locator(".log-line", { hasText: /proxy\s*ERROR: db is gone/ }).waitFor();
+  // Lines that arrived while the page was open are all shown. A fresh page has only the last thousand.
+  await tab.page.reload();
+  await tab.page.locator(".log-line", { hasText: /main\s*hello from main/ }).waitFor();
   await screenshot(tab.page, "logs-of-two");
   await kubectl("exec pair -c main -- sh -c echo${IFS}followed>/proc/1/fd/1");
   await tab.sees("followed");
