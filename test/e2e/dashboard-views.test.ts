@@ -173,6 +173,7 @@ describe.skipIf(chromiumPath() === undefined)("the dashboard's views (needs chro
     const { dataDir } = world.cluster;
     // This dashboard outlasts the cluster, unlike the cluster's own.
     const first = await world.openDashboard("--data-dir", dataDir);
+    await first.settled();
     const address = await first.page.evaluate<string>(`"#key=" + JSON.parse(localStorage.tokens).token`);
     const origin = new URL(first.page.url()).origin;
     const tabs = await openEveryPage(first, (path) => world.browser.open(origin + path + address));
