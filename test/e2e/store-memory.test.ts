@@ -70,7 +70,7 @@ it.each<[string, Method, number, (call: number) => object]>([
     for (let i = 0; i < 5; i++) {
       await store.channel(1).unary(KV.Put, { key: utf8("alive") }, patient);
       expect((await store.channel(1).unary(KV.Range, { ...all, limit: 2 }, patient)).kvs).toHaveLength(2);
-      await sleep(200);
+      await sleep(800);
     }
     session.destroy();
   });

@@ -123,7 +123,7 @@ export class PiecewiseAnswers {
     return new Map([...revisions].map((revision) => [revision, state.pinRetained(revision)]));
   }
 
-  /** The size of a sorted or filtered range is not known before, so this scan keeps the bytes for as long as they are few. */
+  /** The size of a sorted or filtered range is not known before, so this scan keeps the bytes while they are few and have room. */
   async #measure(parts: readonly FlatPart[], pins: Pins, context: RpcCallContext): Promise<Measured> {
     const sizes = new Map<DeferredRead, number>();
     let kept: Map<DeferredRead, Uint8Array[]> | undefined = new Map();
@@ -134,7 +134,7 @@ export class PiecewiseAnswers {
       kept?.set(read, []);
       const measure = (slice: RangeSlice): void => {
         total += kvsBytes(slice) + endOf(slice, read).length;
-        if (total > pieceBufferBytes) kept = undefined;
+        if (total > pieceBufferBytes || !this.#options.admission.hasRoom(context, total)) kept = undefined;
         kept?.get(read)?.push(...encodeSlice(slice, read));
       };
       for await (const _ of this.#slices(read, pins, measure)) {
