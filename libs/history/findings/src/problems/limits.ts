@@ -14,7 +14,7 @@ export const holdMs = {
   unreadyNode: 60_000,
   /** A lost machine is reported as such by then, and its links need no problem of their own. */
   unreachableNode: 4_000,
-  /** Somebody has stopped or paused the process. */
+  /** The process was stopped or paused by a command. */
   haltedProcess: 3_000,
   unreadyProcess: 30_000,
   apiServers: 30_000,

@@ -1,4 +1,4 @@
-// A member's repair is a problem for a while, and its failing disk until somebody acts.
+// A member's repair is a problem for a while, and its failing disk until an operator intervenes.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

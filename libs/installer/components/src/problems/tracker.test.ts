@@ -145,7 +145,7 @@ test("a quiet cluster writes nothing, and pings once for all its machines", asyn
   expect([cluster.writes - writes, cluster.pings - pings]).toEqual([0, 60]);
 });
 
-test("the sender's death is told once, and its end by whoever sends then", async () => {
+test("a failed sender causes one alert, which the next sender resolves", async () => {
   const cluster = await started();
   cluster.cut("a");
   expect(await cluster.during(15_000)).toEqual(["firing MachineDown a", "firing QuorumAtRisk"]);
@@ -182,7 +182,7 @@ test("the alarm of a machine that was only cut off is ended, and is no incident"
   expect(cluster.incidents()).toEqual(Array(3).fill("the machine c is down or cut off"));
 });
 
-test("Alertmanager learns of an outage that it has missed, for long enough to tell somebody", async () => {
+test("Alertmanager learns of an outage that it has missed, for long enough to notify its receivers", async () => {
   const cluster = await started("alertmanager");
   cluster.isReceiverUp = false;
   cluster.cut("c");

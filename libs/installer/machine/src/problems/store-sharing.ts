@@ -37,7 +37,7 @@ export class StoreSharing implements Sharing {
   #lease: bigint | undefined;
   #shared: SharedLog = { log: undefined, revision: 0 };
   #settingsRevision: number | undefined;
-  /** When somebody last held the lease. */
+  /** When the lease last had a holder. */
   #heldAtMs = performance.now();
   #isClosed = false;
 

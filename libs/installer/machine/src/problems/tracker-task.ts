@@ -47,7 +47,7 @@ class TrackerTask implements RunningTask {
 
   constructor(context: AgentContext) {
     const { files, settings, apiServers } = context;
-    // With this copy, a machine that starts without a quorum can still tell somebody.
+    // With this copy, a machine that starts without a quorum can still send notifications.
     const settingsFile = files.layout.data("notifications.sealed");
     this.#context = context;
     this.#sealedSettings = tryReadText(settingsFile) ?? "";
