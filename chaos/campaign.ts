@@ -167,6 +167,7 @@ const aroundMs = {
   cluster: 16_000,
   feed: 20_000,
   nodes: 40_000,
+  failover: 60_000,
   machines: 60_000,
   application: 60_000,
 } as const;

@@ -62,7 +62,11 @@ async function main(argv: readonly string[], suite: Suite): Promise<number> {
     });
     return left.length === 0 ? 0 : fail(`more than at the start: ${left.join("; ")}`);
   }
-  const jobs = positional.flatMap((word) => jobsOf(word, scenarios, values)).map((job) => onEtcd(job, values.etcd));
+  // In an installed copy, `all` passes without root.
+  const isLeftOut = ({ needs }: Scenario): boolean =>
+    wanted === "all" && suite.soak === undefined && needs === "root" && process.getuid?.() !== 0;
+  const offered = scenarios.filter((scenario) => !isLeftOut(scenario));
+  const jobs = positional.flatMap((word) => jobsOf(word, offered, values)).map((job) => onEtcd(job, values.etcd));
   if (jobs.length === 0) return noScenario(wanted);
   const { "extra-args": extraArgs, "pod-encryption": podEncryption, "default-deny": isDefaultDeny, checkout } = values;
   const hasMachineFlags = extraArgs.length > 0 || podEncryption !== "none" || isDefaultDeny || checkout !== undefined;

@@ -4,6 +4,7 @@ import type { Prng } from "@keelson/base";
 import type { ChartMark } from "@keelson/operator-chaos";
 import type { Mirror } from "./checkers/mirrors.ts";
 import type { ApplicationCluster } from "./cluster/application-cluster.ts";
+import type { FailoverCluster } from "./cluster/failover-cluster.ts";
 import type { FeedPipeline } from "./cluster/feed-pipeline.ts";
 import type { MachinesCluster } from "./cluster/machines-cluster.ts";
 import type { NodesCluster } from "./cluster/nodes-cluster.ts";
@@ -71,6 +72,13 @@ export type NodesStage = Stage & {
   soon(what: string, condition: () => Promise<boolean>, limitMs?: number): Promise<void>;
 };
 
+export type FailoverStage = Stage & {
+  readonly cluster: FailoverCluster;
+  /** Waits for the condition. A timeout is a violation. */
+  soon(what: string, condition: () => Promise<boolean>, limitMs?: number): Promise<void>;
+  measured(recovery: Recovery): void;
+};
+
 export type MachinesStage = Stage & {
   readonly cluster: MachinesCluster;
   /** Waits for the condition. A timeout is a violation. */
@@ -117,7 +125,7 @@ type Described = {
   readonly medianObjectiveMs?: number;
   /** What the objective counts, for the list. */
   readonly objective: string;
-  /** Without this, the scenario is skipped. An installed copy leaves out those that need root or a checkout. */
+  /** Without this, the scenario is skipped. An installed copy leaves out those that need a checkout, and all but `failover` that need root. */
   readonly needs?: "root" | "checkout" | "nats-server";
   /** Fault phase when `--seconds` is not given. */
   readonly seconds: number;
@@ -152,6 +160,12 @@ export type NodesScenario = Described & {
   readonly run: (stage: NodesStage) => Promise<void>;
 };
 
+/** Three nodes with real containers, whose pods write to a witness outside the cluster. */
+export type FailoverScenario = Described & {
+  readonly starts: "failover";
+  readonly run: (stage: FailoverStage) => Promise<void>;
+};
+
 /** Several machines that make one cluster. At the end all of them are ready nodes. */
 export type MachinesScenario = Described & {
   readonly starts: "machines";
@@ -178,5 +192,6 @@ export type Scenario =
   | ClusterScenario
   | FeedScenario
   | NodesScenario
+  | FailoverScenario
   | MachinesScenario
   | ApplicationScenario;

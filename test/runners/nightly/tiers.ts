@@ -42,6 +42,7 @@ const chaosSubjects = {
   cluster: "cluster",
   feed: "cluster",
   nodes: "machines",
+  failover: "machines",
   machines: "machines",
   application: "application",
 } as const satisfies Record<Scenario["starts"], string>;

@@ -57,6 +57,7 @@ export const chaosHelp = `keelson chaos SCENARIO…|all|list: inject a fault int
   keelson chaos SCENARIO…|all    injects each fault into a cluster of its own and checks the invariants; try leader-kill
   keelson chaos store|cluster    all scenarios of the store alone, or of whole clusters
   keelson chaos feed             breaks the change feed's relays and their NATS, and compares mirrors with the cluster
+  keelson chaos failover         as root: loses nodes with real containers, and checks that a fenced pod never runs twice
   keelson chaos objectives       measures every promised recovery time and prints the table
   keelson chaos planted [NAME…]  tests the checkers: no finding without a fault, and every planted violation is found
   keelson chaos drill            kills the leaders of a running cluster; it has its own help

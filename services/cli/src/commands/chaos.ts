@@ -7,7 +7,7 @@ import { isHelpFlag } from "../arguments.ts";
 import type { Command } from "../command.ts";
 import { chaosFlags, chaosHelp } from "./chaos-flags.ts";
 
-/** A checkout has all scenarios, and an installed copy has those that need no root. */
+/** A checkout has all scenarios, and an installed copy has those that need none of its tests. */
 const entry = sourceEnding === ".ts" ? "run.ts" : "main.js";
 const chaosMain = fileURLToPath(new URL(`../../../../chaos/${entry}`, import.meta.url));
 
