@@ -1,6 +1,6 @@
 // A node is lost in one way after another, with a Deployment's pod and a fenced StatefulSet's pod on it. Both write their
 // identity to a witness outside the cluster, which a partition leaves within their reach.
-import { failoverAnnotation, fenceLeaseOf, fenceOf, type Lease, type Node } from "@keelson/api";
+import { failoverAnnotation, fenceLeaseOf, fenceOf, type Lease, neverSuspendedLabel, type Node } from "@keelson/api";
 import { AppError, must } from "@keelson/base";
 import type { Tenure } from "../checkers/holders.ts";
 import type { Direction, FailoverCluster } from "../cluster/failover-cluster.ts";
@@ -53,6 +53,8 @@ export const failoverScenario: FailoverScenario = {
   needs: "root",
   seconds: 100,
   run: async (stage) => {
+    // The nodes share this machine, so its suspension would stop them all.
+    await stage.cluster.kubectl(["label", "nodes", "--all", `${neverSuspendedLabel}=true`]);
     await stage.cluster.kubectl(["apply", "-f", "-"], {
       apiVersion: "v1",
       kind: "List",

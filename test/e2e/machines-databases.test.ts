@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { tryReadText } from "@keelson/adapters/node";
+import { neverSuspendedLabel } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { afterAll, beforeAll, describe, expect, onTestFailed, onTestFinished, test } from "vitest";
 import { Lab, outputOf } from "../fixtures/machines/lab.ts";
@@ -38,6 +39,7 @@ describe.skipIf(obstacle !== undefined)("a database", { timeout: 3_000_000 }, ()
     lab = new Lab();
     disks = new NetworkDisks(lab);
     await lab.act("up", "1", "2");
+    await lab.kubectl(by, "label", "nodes", "--all", `${neverSuspendedLabel}=true`);
     const archive = await buildPostgresImage(lab.folder, programs, { hasPatroni: true });
     outputOf(await lab.keelson(by, "image", "load", archive), ["image load"]);
     await lab.kubectl(by, "create", "secret", "generic", "db", `--from-literal=password=${password}`);

@@ -5,7 +5,14 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { failoverAnnotation, fenceLeaseOf, isTerminating, type Node, type Pod } from "@keelson/api";
+import {
+  failoverAnnotation,
+  fenceLeaseOf,
+  isTerminating,
+  neverSuspendedLabel,
+  type Node,
+  type Pod,
+} from "@keelson/api";
 import { must } from "@keelson/base";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { dropAtRandom, repairNetwork } from "../../chaos/faults/machine-network.ts";
@@ -41,6 +48,7 @@ describe.skipIf(whyNoMachine() !== undefined)("no pod is replaced", { timeout: l
     if (!existsSync(base)) await buildPackage(base);
     release = new LaterReleases(join(lab.folder, "releases"), base).build("91.0.0");
     await lab.act("up", String(controlPlanes.length), String(workers.length));
+    await lab.kubectl("cp-1", "label", "nodes", "--all", `${neverSuspendedLabel}=true`);
     const items = [workload("Deployment", "web", {}), workload("StatefulSet", "db", { [failoverAnnotation]: "fence" })];
     await lab.apply("cp-1", JSON.stringify({ apiVersion: "v1", kind: "List", items }));
     original = await settledPods();

@@ -92,6 +92,7 @@ function thisMachine(): Machine {
     osImage: /^PRETTY_NAME="?([^"\n]*)/m.exec(tryReadText("/etc/os-release") ?? "")?.[1] ?? "Linux",
     machineId,
     bootId: firstLine("/proc/sys/kernel/random/boot_id"),
+    systemName: ["sys_vendor", "product_name"].map((name) => firstLine(`/sys/class/dmi/id/${name}`)).join(" "),
     isInUserNamespace: isUserNamespace(tryReadText("/proc/self/uid_map") ?? ""),
   };
 }

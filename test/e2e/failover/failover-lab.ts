@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { asksForFence, fenceLeaseOf, fenceOf, type Node, type Pod } from "@keelson/api";
+import { asksForFence, fenceLeaseOf, fenceOf, neverSuspendedLabel, type Node, type Pod } from "@keelson/api";
 import { must } from "@keelson/base";
 import { adminKubeconfig, Lab } from "../../fixtures/machines/lab.ts";
 import { NetworkDisks } from "../../fixtures/machines/network-disk.ts";
@@ -38,6 +38,7 @@ export class FailoverLab {
     const address = `${lab.address(first).replace(/\d+$/, "1")}:7000`;
     this.#witness = new OutsideWitness([...lab.outside, program, "witness", address]);
     await lab.kubectl(first, "taint", "nodes", "--all", "node-role.kubernetes.io/control-plane-");
+    await lab.kubectl(first, "label", "nodes", "--all", `${neverSuspendedLabel}=true`);
     await disks.start(machines);
     await Promise.all(machines.map((name) => disks.startPlugin(name, first)));
     await disks.create("disk", first);

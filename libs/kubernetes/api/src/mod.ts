@@ -221,8 +221,10 @@ export {
   detachRevokesAccess,
   failoverAnnotation,
   fenceObstacle,
+  neverSuspendedLabel,
 } from "./failover/fence-obstacle.ts";
 export {
+  canBeFenceWitness,
   canRenewFenceLease,
   chooseFenceWitnesses,
   fenceLeaseMs,

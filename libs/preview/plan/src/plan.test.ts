@@ -99,7 +99,7 @@ test("where nodes witness a loss, pods are replaced within seconds, and a fenced
     { type: "NetworkUnavailable", status: "False", reason: podNetworkReadyReason },
   ];
   const witnessing = [node("a", "east"), node("b", "west"), node("c", "west")].map((one) =>
-    patched(one, { status: { conditions } }),
+    patched(one, { status: { conditions, addresses: [{ type: "InternalIP", address: "192.0.2.1" }] } }),
   );
   const stateful = (name: string): Manifest =>
     manifest("apps/v1 StatefulSet", name, {

@@ -26,6 +26,7 @@ export function createFence(world: KubeletWorld, parts: FenceParts): NodeFence |
     kernel,
     prng: createPrng(toHex(world.entropy.bytes(8))),
     bootId: world.machine.bootId,
+    systemName: world.machine.systemName,
     nodes: informers.of<Node>(resources.nodes, { fieldSelector: `metadata.name=${nodeName}` }),
   });
 }

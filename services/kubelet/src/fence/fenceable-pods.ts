@@ -10,6 +10,8 @@ import { declareRetryMs, examineEveryMs } from "./limits.ts";
 export type FenceablePodsWorld = FenceApiWorld & {
   readonly events: EventRecorder;
   readonly pods: () => readonly Pod[];
+  /** Why no pod of this node can have a fence, if none can. */
+  readonly nodeObstacle: () => string | undefined;
 };
 
 type Examined = {
@@ -21,6 +23,7 @@ type Examined = {
 export class FenceablePods {
   readonly #world: FenceablePodsWorld;
   readonly #examined = new Map<string, Examined>();
+  #nodeObstacle: string | undefined;
 
   constructor(world: FenceablePodsWorld) {
     this.#world = world;
@@ -43,7 +46,11 @@ export class FenceablePods {
     const { clock } = this.#world;
     const asking = new Map(this.asking.map((pod) => [pod.metadata.uid ?? "", pod]));
     for (const uid of this.#examined.keys()) if (!asking.has(uid)) this.#examined.delete(uid);
-    const due = [...asking].filter(([uid]) => (this.#examined.get(uid)?.againAtMs ?? 0) <= clock.monoMs());
+    const obstacleBefore = this.#nodeObstacle;
+    this.#nodeObstacle = this.#world.nodeObstacle();
+    const isDue = (uid: string): boolean =>
+      this.#nodeObstacle !== obstacleBefore || (this.#examined.get(uid)?.againAtMs ?? 0) <= clock.monoMs();
+    const due = [...asking].filter(([uid]) => isDue(uid));
     await Promise.all(due.map(async ([uid, pod]) => this.#examined.set(uid, await this.#examine(pod, uid))));
   }
 
@@ -51,7 +58,7 @@ export class FenceablePods {
     const { clock } = this.#world;
     const before = this.#examined.get(uid)?.isFenceable;
     try {
-      const obstacle = fenceObstacle(pod, await readStorage(this.#world, pod));
+      const obstacle = this.#nodeObstacle ?? fenceObstacle(pod, await readStorage(this.#world, pod));
       if (obstacle !== undefined && before !== false)
         note(this.#world, { pod }, "Warning", "NotFenced", `The pod does not fail over, because ${obstacle}`);
       return { isFenceable: obstacle === undefined, againAtMs: clock.monoMs() + examineEveryMs };

@@ -7,6 +7,7 @@ import {
   fenceLeaseOf,
   fenceOf,
   type FenceWitness,
+  neverSuspendedLabel,
   type Node,
   type Pod,
   type PodSpec,
@@ -67,10 +68,12 @@ class TestNode {
   ip: string | undefined = address;
   readonly #disk = createMemoryDisk();
   #scope: OwnedScope | undefined;
+  #systemName = "";
 
   /** With one annotated pod, and the witnesses a and b. */
-  static async start(spec: Partial<PodSpec> = {}): Promise<TestNode> {
+  static async start(spec: Partial<PodSpec> = {}, systemName = "Dell Inc. PowerEdge R650"): Promise<TestNode> {
     const node = new TestNode();
+    node.#systemName = systemName;
     const { api } = node;
     await api.create(resources.nodes, { metadata: { name: "n" } });
     await api.create(resources.leases, { metadata: { namespace: "kube-node-lease", name: "n" } });
@@ -103,6 +106,7 @@ class TestNode {
       disk: this.#disk,
       rootDir: "/kubelet",
       nodeName: "n",
+      systemName: this.#systemName,
       telemetry: silentTelemetry,
       events: { record: ({ reason }) => void this.events.push(reason) },
       nodes: informers.of<Node>(resources.nodes),
@@ -292,4 +296,24 @@ test("a pod that cannot be fenced is told so once, and is neither declared nor p
     undefined,
     ["NotFenced"],
   ]);
+});
+
+test.for([
+  "QEMU Standard PC (Q35 + ICH9, 2009)",
+  "OpenStack Foundation OpenStack Nova",
+  "VMware, Inc. VMware7,1",
+  "innotek GmbH VirtualBox",
+  "Microsoft Corporation Virtual Machine",
+  "Xen HVM domU",
+])("a pod on %s has a fence only while its Node says that it is never suspended", async (systemName) => {
+  const node = await TestNode.start({}, systemName);
+  const declaredWith = async (value: string | null): Promise<number> => {
+    const patch = { metadata: { labels: { [neverSuspendedLabel]: value } } };
+    await node.api.patch(resources.nodes, "n", patch, { type: "merge" });
+    await node.clock.advance(1_000);
+    return fenceLeaseOf(await node.object())?.pods.length ?? 0;
+  };
+  expect([await declaredWith("false"), node.events]).toEqual([0, ["NotFenced"]]);
+  expect([await declaredWith("true"), await declaredWith(null)]).toEqual([1, 0]);
+  expect(node.kernel.rules).toBeUndefined();
 });

@@ -28,13 +28,16 @@ import { FenceablePods, type FenceablePodsWorld } from "./fenceable-pods.ts";
 import { LeaseRecord } from "./lease-record.ts";
 import { LeaseRenewer } from "./lease-renewer.ts";
 import { compareEveryMs, declareRetryMs, withdrawTimeoutMs } from "./limits.ts";
+import { suspensionObstacle } from "./suspendable.ts";
 
-export type NodeFenceWorld = Omit<FenceablePodsWorld, "pods"> & {
+export type NodeFenceWorld = Omit<FenceablePodsWorld, "pods" | "nodeObstacle"> & {
   readonly kernel: FenceKernel;
   readonly disk: Disk;
   readonly rootDir: string;
   /** As in the status of the Node. */
   readonly bootId?: string | undefined;
+  /** As in `Machine`. */
+  readonly systemName?: string | undefined;
   readonly telemetry: Telemetry;
   /** Of this node alone. */
   readonly nodes: Pick<Informer<Node>, "get">;
@@ -67,7 +70,11 @@ export class NodeFence implements PodFence {
     const { logger, metrics } = world.telemetry;
     this.#world = world;
     this.#record = new LeaseRecord(world.disk, world.rootDir);
-    this.#fenceable = new FenceablePods({ ...world, pods: () => world.pods.list() });
+    this.#fenceable = new FenceablePods({
+      ...world,
+      pods: () => world.pods.list(),
+      nodeObstacle: () => suspensionObstacle(world.systemName ?? "", this.#newestNode()),
+    });
     const pauses = metrics.counter("keelson_kubelet_fence_pauses_total", "Times that fenced pods paused and resumed.");
     pauses.add(0);
     this.#renewer = new LeaseRenewer({

@@ -7,6 +7,8 @@ import type { CSIDriver } from "../gen/storage-v1.ts";
 export const failoverAnnotation = "keelson.dev/failover";
 /** On a CSIDriver: "true" if the storage takes no write from a node once ControllerUnpublishVolume has succeeded. */
 const detachRevokesAnnotation = "keelson.dev/detach-revokes-access";
+/** On a Node: "true" if its virtual machine is never suspended and resumed, or restored from a snapshot of its memory. */
+export const neverSuspendedLabel = "keelson.dev/never-suspended";
 
 export function asksForFence({ metadata }: Pick<Pod, "metadata">): boolean {
   return metadata.annotations?.[failoverAnnotation] === "fence";

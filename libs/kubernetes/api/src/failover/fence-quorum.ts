@@ -42,7 +42,7 @@ export function hasFenceConsent(node: Node, nodeNamed: (name: string) => Node | 
  */
 export function chooseFenceWitnesses(node: Node, nodes: readonly Node[]): readonly FenceWitness[] {
   const { name: own = "", labels } = node.metadata;
-  const others = nodes.filter((other) => other.metadata.name !== own && canBeWitness(other));
+  const others = nodes.filter((other) => other.metadata.name !== own && canBeFenceWitness(other));
   const workers = others.filter(({ metadata }) => metadata.labels?.[controlPlaneLabel] === undefined);
   return (workers.length > 0 ? workers : others)
     .map((other) => ({
@@ -56,7 +56,7 @@ export function chooseFenceWitnesses(node: Node, nodes: readonly Node[]): readon
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-function canBeWitness(node: Node): boolean {
+export function canBeFenceWitness(node: Node): boolean {
   const conditions = node.status?.conditions ?? [];
   return (
     conditions.some(({ type, status }) => type === "Ready" && status === "True") &&

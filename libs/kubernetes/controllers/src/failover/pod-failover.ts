@@ -93,7 +93,7 @@ function planNotice(view: ObjectView, pod: Pod, { memory, monoMs, nowMs }: PlanC
   const leftMs = state.sinceMs + fenceDeclarationMs - monoMs;
   if (leftMs > 0) return { ...idlePlan(), memory: state, wakeAtMs: nowMs + leftMs };
   const obstacle = isMovable
-    ? "its node does not fence it. That takes a release after 0.8, Keelson's pod network, and another such node"
+    ? "its node does not fence it. That takes a release after 0.8, Keelson's pod network, another such node, and a machine that is never suspended"
     : "no other node suits it";
   const message = `The pod does not fail over, because ${obstacle}`;
   const event = eventAbout(resources.pods, pod, { type: "Warning", reason: "NotFenced", message });

@@ -25,6 +25,8 @@ export type Machine = {
   readonly osImage: string;
   readonly machineId: string;
   readonly bootId: string;
+  /** The vendor and product in the DMI table, with a space between. */
+  readonly systemName?: string;
   /** The kubelet is not in the host's user namespace, as on a rootless node. */
   readonly isInUserNamespace?: boolean;
 };

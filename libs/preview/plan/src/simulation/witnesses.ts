@@ -1,5 +1,5 @@
 // Stands in for the nodes that witness the loss of another, and consent to its fence. Only Keelson's own pod network does that.
-import { fenceAnnotations, fenceOf, keyOf, type Node, podNetworkReadyReason, resources } from "@keelson/api";
+import { canBeFenceWitness, fenceAnnotations, fenceOf, keyOf, type Node, resources } from "@keelson/api";
 import type { Copy } from "./copy.ts";
 
 const { nodes } = resources;
@@ -23,10 +23,5 @@ export function consentToFences({ client, informers, scope }: Copy, lost: Readon
 }
 
 function isWitness(node: Node, lost: ReadonlySet<string>): boolean {
-  const conditions = node.status?.conditions ?? [];
-  return (
-    !lost.has(keyOf(node)) &&
-    conditions.some(({ type, status }) => type === "Ready" && status === "True") &&
-    conditions.some(({ type, reason }) => type === "NetworkUnavailable" && reason === podNetworkReadyReason)
-  );
+  return !lost.has(keyOf(node)) && canBeFenceWitness(node);
 }
