@@ -114,4 +114,4 @@ export type {
 } from "./telemetry.ts";
 export type { LogMessage, LogStore, LogStores } from "./log-store.ts";
 export type { MessageStream, StreamExtent, StreamMessage } from "./message-stream.ts";
-export { readRpcTimeout } from "./rpc-timeout.ts";
+export { readRpcTimeout, timerMsMax } from "./rpc-timeout.ts";

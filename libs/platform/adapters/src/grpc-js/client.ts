@@ -21,11 +21,11 @@ import {
   rpcStatus,
   type RpcStatusCode,
   type RpcStream,
+  timerMsMax,
   type TlsMaterial,
 } from "@keelson/ports";
 import { tlsOptions } from "../dial/client-options.ts";
 import { Inbox } from "../grpc/inbox.ts";
-import { timerMsMax } from "../grpc/limits.ts";
 import { asBuffer, asBytes } from "../grpc/raw-bytes.ts";
 import { messageBytesMax } from "./limits.ts";
 import { OwnedSockets } from "./owned-sockets.ts";

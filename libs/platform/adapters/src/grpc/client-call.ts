@@ -3,10 +3,10 @@
 // (REFUSED_STREAM, or above the last stream id of a GOAWAY) is retried once. Created by rpc-client.ts.
 import type { Init } from "@keelson/base";
 import { errorCode, type HeaderList, type MessageHead, type Stream } from "@keelson/http2";
-import { RpcError, rpcStatus, type RpcMethod, type RpcStatusCode, type RpcStream } from "@keelson/ports";
+import { RpcError, type RpcMethod, rpcStatus, type RpcStatusCode, type RpcStream, timerMsMax } from "@keelson/ports";
 import type { CallLink, LinkCall } from "./client-link.ts";
 import { Inbox } from "./inbox.ts";
-import { receiveBytesMax, streamBufferBytesMax, timerMsMax } from "./limits.ts";
+import { receiveBytesMax, streamBufferBytesMax } from "./limits.ts";
 import { MessageReader, messageHeadBytes, writeMessageHead } from "./message-reader.ts";
 import { decodeStatusText } from "./status.ts";
 

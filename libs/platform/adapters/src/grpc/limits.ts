@@ -46,9 +46,6 @@ export const streamBufferBytesMax = 256 * 1024;
 /** Bytes that all streams of a connection may hold unsent before it counts as congested. */
 export const connectionBufferBytesMax = 128 * 1024 * 1024;
 
-/** The longest timer delay: the maximum of a signed 32-bit number. */
-export const timerMsMax = 0x7fff_ffff;
-
 /** Certificates checked in a client's chain. */
 export const chainLengthMax = 10;
 
