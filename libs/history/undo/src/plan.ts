@@ -69,7 +69,7 @@ export type UndoStep = CreateStep | UpdateStep | DeleteStep;
 
 export type Remark = { readonly object: string; readonly message: string };
 
-/** docs/history/undo.md describes each. */
+/** docs/history/undo.md and this package's README describe each. */
 export type NoteType =
   | "adopted"
   | "already-back"
