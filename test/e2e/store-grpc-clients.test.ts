@@ -78,7 +78,7 @@ test.skipIf(python === undefined)("Python's stubs put and watch (skipped without
 
 test("the examples of the client library run, and their process ends once the client is closed", async () => {
   const program = join(project, "examples.mjs");
-  writeFileSync(program, `${codeBlocks(readPage("libs/store/client/README.md")).join("")}store.close();\n`);
+  writeFileSync(program, `${codeBlocks(readPage("docs/store/client.md")).join("")}store.close();\n`);
   const out = "put lamp/kitchen\ndelete lamp/kitchen\nregistered\nno longer listed\nhost-1:8080\n";
   expect(await runCommand(process.execPath, [program])).toEqual({ code: 0, out, err: "" });
 });
