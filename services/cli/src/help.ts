@@ -7,38 +7,33 @@ import type { Command } from "./command.ts";
 export type Listed = Pick<Command, "name" | "summary">;
 
 /** The text of `keelson --help`. It fits a terminal of 24 lines and 80 columns. */
-export const overview = `Diagnose and plan, on any Kubernetes cluster
-  why              say what is wrong, and which change is behind it
-  plan             show what an apply, a Helm upgrade or a drain would do
-  dashboard        open the web dashboard
-  mcp              serve diagnosis, plans and history to an AI agent
-
-Read and undo changes, on Keelson or with keelson record
-  log, show, feed  list changes and who made them; show one; stream them all
-  diff, blame      compare two moments; see who set each line of an object
-  undo             take back a command, or return to an earlier time
-
-Test an operator
-  envtest          run controller-runtime's suites on Keelson
-  test-cluster     start a throwaway cluster for any test runner
-  chaos operator   test under crashes, stale reads and lost responses
+export const overview = `Keelson is a Kubernetes control plane that survives the loss of a machine,
+repairs itself, and tells you what happened.
 
 Run a cluster
-  up, down         start or stop a cluster on this machine
-  init, join       build a highly available cluster of several machines
-  status, upgrade  check a cluster; upgrade its machines
-  backup, restore  back up a cluster; restore it
+  up, down           start or stop a cluster on this machine
+  init, join         build a highly available cluster of several machines
+  upgrade            upgrade its machines one at a time
+  backup, restore    back up a cluster; restore it
+  store              run only the replicated store, in place of etcd
+
+Break it, and see what happened
+  kill, chaos drill  kill a process; kill each leader and check the recovery
+  status, incidents  show what is wrong now; list what has failed
+  notify             send problems to Alertmanager or a webhook
+
+Diagnose, plan and test, also for other Kubernetes clusters
+  why                say what is wrong, and which change is behind it
+  log, undo, feed    list changes and who made them; take one back; stream them
+  plan               show what an apply, a Helm upgrade or a drain would do
+  dashboard, mcp     do the same in a browser; serve it to an AI agent
+  envtest            run an operator's tests on Keelson
 
 keelson COMMAND --help explains a command. keelson help --all lists them all.
 `;
 
 /** The sections of `keelson help --all`. An entry stands for a command, and for its sub-commands that have no entry. */
 const sections: readonly (readonly [title: string, entries: readonly string[]])[] = [
-  ["Diagnose and plan, on any Kubernetes cluster", ["why", "plan", "dashboard", "mcp"]],
-  ["Read and undo changes", ["log", "show", "diff", "blame", "undo", "at", "events", "logs", "replay", "fork"]],
-  ["Keep a history", ["record", "tag", "export", "forget"]],
-  ["Follow changes from your own services", ["feed", "relay"]],
-  ["Test an operator", ["envtest", "test-cluster", "chaos operator"]],
   ["Run a cluster on this machine", ["up", "down", "status", "start", "stop", "kill", "pause", "resume", "node"]],
   [
     "Run a cluster of several machines",
@@ -46,10 +41,15 @@ const sections: readonly (readonly [title: string, entries: readonly string[]])[
   ],
   ["Learn what has failed", ["incidents", "notify"]],
   ["Inject faults into a cluster", ["chaos"]],
-  ["Back up and restore", ["backup", "restore"]],
-  ["Manage images and credentials", ["image", "certs", "kubeconfig"]],
-  ["Run other tools with the cluster's credentials", ["kubectl", "etcdctl", "crictl"]],
+  ["Back up and restore", ["backup", "restore", "takeover"]],
   ["Run the store alone, in place of etcd", ["store"]],
+  ["Diagnose and plan, on any Kubernetes cluster", ["why", "plan", "dashboard", "mcp"]],
+  ["Read and undo changes", ["log", "show", "diff", "blame", "undo", "at", "events", "logs", "replay", "fork"]],
+  ["Keep a history", ["record", "tag", "export", "forget"]],
+  ["Follow changes from your own services", ["feed", "relay"]],
+  ["Test an operator", ["envtest", "test-cluster", "chaos operator"]],
+  ["Manage images and credentials", ["image", "certs", "encryption", "kubeconfig"]],
+  ["Run other tools with the cluster's credentials", ["kubectl", "etcdctl", "crictl"]],
 ];
 
 /** Words that people know from other tools, and the command that does that here. */
