@@ -1,12 +1,12 @@
 // The continuous backup of a local cluster. Its settings are a file in the data directory, so they outlast a restore,
 // and a copy of the cluster that is restored elsewhere does not write to the same location.
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { writeWhole } from "@keelson/adapters/whole-file";
 import type { ContinuousSettings } from "@keelson/backup";
 import { BackupProcess } from "@keelson/backup/process";
 import { AppError, messageOf } from "@keelson/base";
 import { mainOf, ownModulesFlag } from "@keelson/supervisor";
+import { writeSettingsFile } from "./settings-file.ts";
 
 const commandLine = mainOf("cli");
 const pollMs = 2_000;
@@ -37,8 +37,7 @@ export function readLocalBackupSettings(dataDir: string): ContinuousSettings | u
 
 /** Undefined turns the backup off. */
 export function writeLocalBackupSettings(dataDir: string, settings: ContinuousSettings | undefined): void {
-  if (settings === undefined) rmSync(settingsFile(dataDir), { force: true });
-  else writeWhole(settingsFile(dataDir), JSON.stringify(settings));
+  writeSettingsFile(settingsFile(dataDir), settings);
 }
 
 function settingsFile(dataDir: string): string {

@@ -1,9 +1,8 @@
 // The problems of a local cluster. Its supervisor knows every process, so it needs neither the store nor the API to find them.
-import { existsSync, rmSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { createNodeClock, tryReadText } from "@keelson/adapters/node";
-import { writeWhole } from "@keelson/adapters/whole-file";
 import { tryParseJson } from "@keelson/base";
 import { logFile, memberProblems, type NotificationSettings, ProblemTracker } from "@keelson/components/problems";
 import {
@@ -14,6 +13,7 @@ import {
   type VoterState,
 } from "@keelson/findings/problems";
 import { type Layout, logPlace, type ProcessState, type Supervisor } from "@keelson/supervisor";
+import { writeSettingsFile } from "./settings-file.ts";
 
 /** A problem of the whole cluster that another of the supervisor's tasks has found. */
 type Found = Pick<Condition, "check" | "message" | "remedy">;
@@ -121,8 +121,7 @@ export function readLocalNotifications(dataDir: string): NotificationSettings | 
 
 /** Undefined turns notifications off. */
 export function writeLocalNotifications(dataDir: string, settings: NotificationSettings | undefined): void {
-  if (settings === undefined) rmSync(settingsFile(dataDir), { force: true });
-  else writeWhole(settingsFile(dataDir), JSON.stringify(settings));
+  writeSettingsFile(settingsFile(dataDir), settings);
 }
 
 function settingsFile(dataDir: string): string {

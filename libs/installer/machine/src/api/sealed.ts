@@ -1,9 +1,14 @@
 // Authenticated encryption of values in Secrets.
-import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
+import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:crypto";
 import { AppError } from "@keelson/base";
 
 const nonceBytes = 12;
 const tagBytes = 16;
+
+/** Derives a key from a key file's text. `purpose` is part of what is stored, and must not change. */
+export function sealingKey(secret: string, purpose: string): Buffer {
+  return Buffer.from(hkdfSync("sha256", secret.trim(), "", `keelson ${purpose}`, 32));
+}
 
 /** AES-256-GCM: nonce, ciphertext and tag, in base64. */
 export function seal(text: Buffer, key: Buffer): string {

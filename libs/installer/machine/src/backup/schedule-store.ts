@@ -1,7 +1,6 @@
 // The backup schedule, its results and the settings of the continuous backup, as keys of the store outside /registry: they
 // are replicated and part of every snapshot, and no Kubernetes client can read them. Settings hold a passphrase and
 // credentials, so they are sealed.
-import { hkdfSync } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock } from "@keelson/adapters/node";
@@ -9,7 +8,7 @@ import { type ContinuousSettings, fileError } from "@keelson/backup";
 import { AppError, messageOf } from "@keelson/base";
 import { createEtcdClient, type EtcdClient, prefixRange, type StoreEntry } from "@keelson/etcd-client";
 import type { Logger } from "@keelson/ports";
-import { open, seal } from "../api/sealed.ts";
+import { open, seal, sealingKey } from "../api/sealed.ts";
 import type { MachineFiles } from "../files.ts";
 import { clientUrl } from "../listeners.ts";
 import { backupPassphraseFile, natsSeedFile } from "../pki/shared-keys.ts";
@@ -119,7 +118,7 @@ export class ScheduleStore {
         // The write is conditional on this read, or it would bring back settings that a user has just changed.
         const { entry } = await this.#client.get(sealed.key);
         if (entry === undefined) continue;
-        const over = { secret: sealingKey(newSeed), revision: entry.modRevision };
+        const over = { secret: sealingKey(newSeed, keyPurpose), revision: entry.modRevision };
         await this.#replace(sealed, this.#decrypt(sealed, entry), over);
       } catch (error) {
         if (!(error instanceof AppError && error.code === "backup.schedule-unreadable")) throw error;
@@ -187,10 +186,8 @@ function recordOf({ value }: StoreEntry): RunRecord {
   return JSON.parse(Buffer.from(value).toString()) as RunRecord;
 }
 
-/** From the seed of the NATS system user: only control planes have it, and an encrypted backup carries it. */
-function sealingKey(seed: string): Buffer {
-  return Buffer.from(hkdfSync("sha256", seed.trim(), "", "keelson backup schedule", 32));
-}
+/** The key is derived from the seed of the NATS system user: only control planes have it, and an encrypted backup carries it. */
+const keyPurpose = "backup schedule";
 
 const silent: Logger = { log: () => undefined, with: () => silent };
 
@@ -207,7 +204,7 @@ export async function withScheduleStore<T>(
       throw fileError(`read ${files.pki(name)}`, error);
     }
   };
-  const key = sealingKey(read(natsSeedFile("system")));
+  const key = sealingKey(read(natsSeedFile("system")), keyPurpose);
   const client = createEtcdClient({
     rpcClient: createGrpcClient(),
     endpoints: [clientUrl(address)],

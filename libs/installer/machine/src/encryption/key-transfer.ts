@@ -4,7 +4,7 @@
 //   2. Each agent answers with its files, encrypted to that public key.
 // Requests and answers are sealed with a key that is derived from the service-account key. A store-only machine can write
 // to the store but lacks that key, so it can neither get the files nor bring in its own.
-import { hkdfSync, randomUUID } from "node:crypto";
+import { randomUUID } from "node:crypto";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { AppError, text, utf8 } from "@keelson/base";
 import {
@@ -19,7 +19,7 @@ import {
 import { type EtcdClient, prefixRange, type StoreEntry } from "@keelson/etcd-client";
 import { createEnvelopeKeys, decryptWith, encryptTo, textOf } from "@keelson/pki";
 import { eventually } from "../api/api-access.ts";
-import { open, seal } from "../api/sealed.ts";
+import { open, seal, sealingKey } from "../api/sealed.ts";
 import type { MachineFiles } from "../files.ts";
 import { backupPassphraseFile, encryptionFiles } from "../pki/shared-keys.ts";
 import { answerLimitMs, requestLifeSeconds } from "./limits.ts";
@@ -71,17 +71,17 @@ async function fetchKeys(
   own: KeyFiles,
   { others, serviceAccountKey }: KeySources,
 ): Promise<KeyFiles> {
-  const sealingKey = sealingKeyOf(serviceAccountKey);
+  const transferKey = transferKeyOf(serviceAccountKey);
   const { publicKey, privateKey } = createEnvelopeKeys();
   const id = randomUUID();
   const lease = await store.grantLease(requestLifeSeconds);
   const request: Request = { publicKey, lease: String(lease) };
-  await store.create(requestsPrefix + id, utf8(seal(Buffer.from(JSON.stringify(request)), sealingKey)), { lease });
+  await store.create(requestsPrefix + id, utf8(seal(Buffer.from(JSON.stringify(request)), transferKey)), { lease });
   const names = others.filter((other) => lacksKeys(own, [other])).map(({ name }) => name);
   return eventually(`encryption keys from ${names.join(" or ")}`, answerLimitMs, async () => {
     let merged = own;
     for (const answer of await entriesBelow(store, `${answersPrefix}${id}/`)) {
-      const envelope = unseal(answer, sealingKey);
+      const envelope = unseal(answer, transferKey);
       if (envelope !== undefined)
         merged = merge(merged, JSON.parse(await decryptWith(privateKey, envelope)) as KeyFiles);
     }
@@ -92,13 +92,13 @@ async function fetchKeys(
 /** Answers the requests that this machine, `name`, has not answered yet. */
 export async function answerRequests(store: TransferStore, files: MachineFiles, name: string): Promise<void> {
   for (const entry of await entriesBelow(store, requestsPrefix)) {
-    const sealingKey = sealingKeyOf(textOf(files.pki("sa.key")) ?? "");
-    const request = unseal(entry, sealingKey);
+    const transferKey = transferKeyOf(textOf(files.pki("sa.key")) ?? "");
+    const request = unseal(entry, transferKey);
     const answerKey = `${answersPrefix}${text(entry.key).slice(requestsPrefix.length)}/${name}/`;
     if (request === undefined || (await entriesBelow(store, answerKey)).length > 0) continue;
     const { publicKey, lease } = JSON.parse(request) as Request;
     const envelope = await encryptTo(publicKey, JSON.stringify(readKeyFiles(files)));
-    await store.create(answerKey, utf8(seal(Buffer.from(envelope), sealingKey)), { lease: BigInt(lease) });
+    await store.create(answerKey, utf8(seal(Buffer.from(envelope), transferKey)), { lease: BigInt(lease) });
   }
 }
 
@@ -116,9 +116,9 @@ function keyringIn(keyFiles: KeyFiles): ReturnType<typeof parseKeyring> {
 }
 
 /** Throws AppError `machine.not-ready` for an empty key, from which anybody could derive the same. */
-function sealingKeyOf(serviceAccountKey: string): Buffer {
+function transferKeyOf(serviceAccountKey: string): Buffer {
   if (serviceAccountKey.trim() === "") throw new AppError("machine.not-ready", "pki/sa.key is missing");
-  return Buffer.from(hkdfSync("sha256", serviceAccountKey.trim(), "", "keelson key transfer", 32));
+  return sealingKey(serviceAccountKey, "key transfer");
 }
 
 /** Undefined if the entry is not from a control plane, or from one that is at another step of a CA rotation. */

@@ -1,12 +1,11 @@
 // The settings of `keelson notify`, as a key of the store outside /registry, which no Kubernetes client can read. The URLs are
 // credentials, so the value is sealed with a key that only control planes have.
-import { hkdfSync } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { AppError, text, utf8 } from "@keelson/base";
 import type { NotificationSettings } from "@keelson/components/problems";
 import type { RpcChannel } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
-import { open, seal } from "../api/sealed.ts";
+import { open, seal, sealingKey } from "../api/sealed.ts";
 import type { MachineFiles } from "../files.ts";
 import { natsSeedFile } from "../pki/shared-keys.ts";
 import { storeAccess, storeCall, withQuorum } from "../store/store-access.ts";
@@ -14,13 +13,15 @@ import { storeAccess, storeCall, withQuorum } from "../store/store-access.ts";
 const { KV } = etcdserverpb;
 
 export const settingsKey = "/keelson/problems/notifications";
+/** The key is derived from the seed of the NATS system user, as for the backup schedule: an encrypted backup carries it. */
+const keyPurpose = "notifications";
 /** `Compare.CompareTarget.MOD` */
 const modRevisionTarget = 2;
 
 /** Undefined if this machine lacks the key, as after a restore without the cluster's keys. */
 export function openSettings(files: MachineFiles, sealed: string): NotificationSettings | undefined {
   try {
-    return JSON.parse(open(sealed, sealingKey(ownSeed(files)))) as NotificationSettings;
+    return JSON.parse(open(sealed, sealingKey(ownSeed(files), keyPurpose))) as NotificationSettings;
   } catch {
     return undefined;
   }
@@ -86,14 +87,9 @@ async function readSettings(
 }
 
 function sealed(settings: NotificationSettings, seed: string): string {
-  return seal(Buffer.from(JSON.stringify(settings)), sealingKey(seed));
+  return seal(Buffer.from(JSON.stringify(settings)), sealingKey(seed, keyPurpose));
 }
 
 function ownSeed(files: MachineFiles): string {
   return readFileSync(files.pki(natsSeedFile("system")), "utf8");
-}
-
-/** From the seed of the NATS system user, as for the backup schedule: an encrypted backup carries it. */
-function sealingKey(seed: string): Buffer {
-  return Buffer.from(hkdfSync("sha256", seed.trim(), "", "keelson notifications", 32));
 }
