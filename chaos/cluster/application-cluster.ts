@@ -186,8 +186,6 @@ export class ApplicationCluster {
     const { lab } = this;
     if (checkout !== undefined) lab.env["KEELSON_RELEASE"] = checkout;
     for (const name of this.machines) await lab.act("on", name);
-    // A bridge otherwise has the lowest MAC address of its ports, which would change when a machine is switched off.
-    await lab.runOutside(["ip", "link", "set", "keelson0", "address", "02:00:00:00:00:01"]);
     // All machines share the kernel's connection table, which each proxy walks after a loss. With the usual two minutes, the
     // clients' closed connections would make that five times the work that a real machine has.
     const forgetSoon = ["sysctl", "--write", "net.netfilter.nf_conntrack_tcp_timeout_time_wait=5"];

@@ -12,7 +12,7 @@ const ipv6Settings = "/proc/sys/net/ipv6/conf";
 /** Creates the bridge, or updates an existing one. */
 export function ensureBridge(network: MachineNetwork): void {
   const { bridge, gateway, ipv6, families } = network;
-  attempt("ip", "link", "add", bridge, "type", "bridge");
+  attempt("ip", "link", "add", bridge, "address", macAddressOf(gateway), "type", "bridge");
   systemCommand("ip", "address", "replace", `${gateway}/24`, "dev", bridge);
   systemCommand("ip", "link", "set", bridge, "up");
   if (!isOne(ipv4Forwarding)) writeFileSync(ipv4Forwarding, "1");
@@ -61,6 +61,11 @@ function enableIpv6Forwarding(): void {
     if (dev !== undefined && isOne(setting)) writeFileSync(setting, "2");
   }
   writeFileSync(`${ipv6Settings}/all/forwarding`, "1");
+}
+
+/** Without its own, a bridge has the lowest of its ports'. A node that stops would then cut the others off until ARP expires. */
+function macAddressOf(gateway: string): string {
+  return ["02", "00", ...gateway.split(".").map((octet) => Number(octet).toString(16).padStart(2, "0"))].join(":");
 }
 
 function isOne(setting: string): boolean {
