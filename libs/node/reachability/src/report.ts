@@ -21,7 +21,7 @@ export type ReportedNode = {
   readonly verdict: "unreachable" | "unknown";
   /** The node's own addresses, without those that a node which is not avoided has too. */
   readonly addresses: readonly string[];
-  /** True if people should be told: the cluster takes the node for ready, and this proxy's turn to say so has come. */
+  /** True if people should be told: the cluster takes the node for ready, it is not back yet, and this proxy's turn to say so has come. */
   readonly isAnnounced: boolean;
   /** True unless the other nodes that were asked all miss it too. Only this node's link to it may be broken. */
   readonly isUnconfirmed?: boolean;

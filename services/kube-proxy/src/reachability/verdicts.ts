@@ -7,6 +7,7 @@ import type { Clock, Counter, Telemetry } from "@keelson/ports";
 import {
   reachableReason,
   type ReportedNode,
+  roundMs,
   unreachableEventRepeatMs,
   unreachableReason,
   type Verdict,
@@ -37,6 +38,8 @@ type Entry = {
   isConfirmed?: boolean;
   /** Whether it has been silent for `reportAfterMs`, and still is. */
   isLongSilent?: boolean;
+  /** `answering`: it only waits out its hold-down. `relapsed`: it has fallen silent again during one, so its link flaps. */
+  recovery?: "answering" | "relapsed" | undefined;
 };
 
 const logMessages: Readonly<Record<Verdict, string>> = {
@@ -114,9 +117,12 @@ export class Verdicts {
 
   #noteSilence(name: string, silenceMs: number): void {
     const entry = this.#entries.get(name);
+    if (entry === undefined) return;
     const isLongSilent = silenceMs >= reportAfterMs;
-    if (entry === undefined || (entry.isLongSilent ?? false) === isLongSilent) return;
+    const recovery = nextRecovery(entry.recovery, silenceMs);
+    if ((entry.isLongSilent ?? false) === isLongSilent && entry.recovery === recovery) return;
     entry.isLongSilent = isLongSilent;
+    entry.recovery = recovery;
     this.#hasChanged = true;
   }
 
@@ -175,12 +181,18 @@ export class Verdicts {
       .list()
       .filter(({ metadata }) => this.#entries.get(metadata.name ?? "")?.verdict !== "unreachable");
     const addressesInUse = new Set(inUse.flatMap(addressesOf));
-    return [...this.#entries].map(([name, { verdict, isAnnounced, isConfirmed }]) => ({
+    return [...this.#entries].map(([name, { verdict, isAnnounced, isConfirmed, recovery }]) => ({
       name,
       verdict,
       addresses: addressesOf(nodes.get(name)).filter((address) => !addressesInUse.has(address)),
-      isAnnounced: isAnnounced && isReady(nodes.get(name)),
+      isAnnounced: isAnnounced && recovery !== "answering" && isReady(nodes.get(name)),
       isUnconfirmed: isConfirmed !== true,
     }));
   }
+}
+
+/** One silent round is packet loss, and no relapse. */
+function nextRecovery(before: Entry["recovery"], silenceMs: number): Entry["recovery"] {
+  if (before === undefined) return silenceMs === 0 ? "answering" : undefined;
+  return silenceMs > roundMs ? "relapsed" : before;
 }
