@@ -57,7 +57,7 @@ function isFailure({ check }: ClusterProblem): boolean {
 
 /** A machine that fails again after it was back has a new incident. What only lingers after a failure has not. */
 function sharesMachine(group: readonly ClusterProblem[], problem: ClusterProblem): boolean {
-  const isNewFailure = ["Quorum", "MachineDown", "MemberDown"].includes(problem.check);
+  const isNewFailure = ["Quorum", "MachineDown", "MemberDown", "NodeUnreachable"].includes(problem.check);
   const related = group.filter(({ machines }) => machines.some((name) => problem.machines.includes(name)));
   return related.some(
     (other) =>

@@ -7,6 +7,8 @@ export const holdMs = {
   /** The member accepts connections, so it may only be busy. */
   stalledMember: 8_000,
   quorum: 5_000,
+  /** A member's or the quorum's hold has already passed since it was last seen up, and a second look confirms that. */
+  confirmation: 1_000,
   /** A cluster has two voters while its third control plane joins. */
   twoVoters: 300_000,
   stoppedAgent: 8_000,
@@ -23,6 +25,9 @@ export const holdMs = {
   /** A receiver that restarts is no problem. */
   notifications: 60_000,
 } as const;
+
+/** A member may have been up for this long after it was last seen so. */
+export const probeGapMs = 2_000;
 
 /** A proxy's verdict on another node is about this old when its machine's report has it. */
 export const linkReportAgeMs = 4_000;

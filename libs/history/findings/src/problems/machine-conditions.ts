@@ -71,8 +71,9 @@ export function isFromStaleReport(
   return machines.some((machine) => involved.includes(machine.name) && !isReporting(machine, context));
 }
 
-function isSilent({ name, state }: MachineFacts, { downMachines }: MachinesContext): boolean {
-  return state === "silent" || state === "stopped" || downMachines.has(name);
+/** A machine that is back counts at once, though its problem stays open until that is confirmed. */
+function isSilent({ name, state }: MachineFacts, { downMachines, downVoters }: MachinesContext): boolean {
+  return state === "silent" || state === "stopped" || (downMachines.has(name) && downVoters.has(name));
 }
 
 function isReporting(machine: MachineFacts, context: MachinesContext): boolean {
@@ -149,7 +150,8 @@ function unreachableNodes(reporting: readonly MachineFacts[]): readonly Conditio
     object: name,
     message: `the node ${name} cannot be reached from ${listed(toIt.map(({ from }) => from).toSorted())}`,
     remedy: "Check that the machine is up, and that the network and the firewalls between them pass pod traffic.",
-    machines: [name],
+    // If a single machine misses it, the fault is in the link between the two, and both directions are one incident.
+    machines: [name, ...(toIt.length === 1 ? toIt.map(({ from }) => from) : [])],
     holdMs: holdMs.unreachableNode,
     lastedMs: linkReportAgeMs,
   }));

@@ -76,6 +76,24 @@ test.for<readonly [string, ...string[]]>([
   expect(conditions.map(({ check, object }) => `${check} ${object}`)).toEqual(expected);
 });
 
+test.for<readonly [string, Partial<VoterState>, string]>([
+  ["has just stopped answering", { state: "unreachable", downMs: 3_000, wasUnreachable: true }, "MachineDown 3000"],
+  ["has been silent for long", { state: "unreachable", downMs: 5_000, wasUnreachable: true }, "MachineDown 1000"],
+  ["is booting already", { state: "stalled", downMs: 7_000, wasUnreachable: true }, "MachineDown 1000"],
+  ["was missed while the observer was cut off", { state: "unreachable", downMs: 60_000 }, "MachineDown 3000"],
+  ["may only be busy", { state: "stalled", downMs: 60_000 }, "MemberDown 8000"],
+])("the hold of a voter that %s", ([, down, expected]) => {
+  const voters = ["a", "b", "c"].map((name): VoterState => ({
+    name,
+    state: "up",
+    downMs: 0,
+    ...(name === "c" && down),
+  }));
+  const remedies = { machineDown: () => "", memberDown: () => "", quorum: "", twoVoters: "" };
+  const [first] = storeConditions({ observer: "a", voters, downMachines: new Set(), remedies });
+  expect(`${first?.check} ${first?.holdMs}`).toBe(expected);
+});
+
 test("a worker's report speaks only for that worker, and a lost machine's links are no problems", () => {
   const machine = (name: string, isWorker: boolean, ...checks: readonly string[]): MachineFacts => {
     const problems = checks.map((check) => ({
@@ -146,6 +164,12 @@ test.for<readonly [string, readonly LoggedProblem[], ...string[]]>([
     [problem("MachineDown", "a", 100, 120), problem("MachineDown", "a", 140)],
     "140- MachineDown a",
     "100-120 MachineDown a",
+  ],
+  [
+    "a link that breaks twice",
+    [problem("NodeUnreachable", "a", 100, 120), problem("NodeUnreachable", "a", 140, 160)],
+    "140-160 NodeUnreachable a",
+    "100-120 NodeUnreachable a",
   ],
   [
     "a rack",

@@ -1,5 +1,5 @@
 // What the states of the store's members say: who is down, and whether the quorum is lost or has no margin.
-import { holdMs } from "./limits.ts";
+import { holdMs, probeGapMs } from "./limits.ts";
 import type { Condition } from "./problem.ts";
 
 /**
@@ -13,6 +13,8 @@ export type VoterState = {
   readonly state: "up" | "leaderless" | "stalled" | "absent" | "unreachable";
   /** The time since it was last up. */
   readonly downMs: number;
+  /** Whether it has been unreachable in that time, while the observer saw a quorum and so was not cut off itself. */
+  readonly wasUnreachable?: boolean;
 };
 
 /** What a person can do, which differs between machines and a local cluster. */
@@ -50,21 +52,23 @@ function lostQuorum({ observer, voters, remedies }: StoreFacts): Condition {
   const silent = namesOf(voters.filter(({ state }) => state !== "leaderless"));
   const cause = silent.length === 0 ? "its members elect no leader" : `no answer from ${silent.join(", ")}`;
   const mayBeCutOff = observer !== undefined && voters.some(({ state }) => state === "unreachable");
+  const lastedMs = Math.min(...voters.map(({ downMs }) => downMs));
+  const mayBeBusy = voters.some(({ state }) => state === "stalled");
   return {
     check: "Quorum",
     object: "",
     message: `the store has no quorum${mayBeCutOff ? `, or ${observer} is cut off from it` : ""}, so writes fail: ${cause}`,
     remedy: remedies.quorum,
     machines: silent,
-    holdMs: voters.some(({ state }) => state === "stalled") ? holdMs.stalledMember : holdMs.quorum,
-    lastedMs: Math.min(...voters.map(({ downMs }) => downMs)),
+    holdMs: mayBeBusy ? holdMs.stalledMember : remainingHold(holdMs.quorum, lastedMs),
+    lastedMs,
   };
 }
 
 function downVoter(voter: VoterState, { downMachines, remedies }: StoreFacts): Condition {
-  const { name, state, downMs } = voter;
+  const { name, state, downMs, wasUnreachable = false } = voter;
   const common = { object: name, machines: [name], holdMs: holdOf(voter), lastedMs: downMs };
-  if (state === "unreachable" || downMachines.has(name))
+  if (state === "unreachable" || wasUnreachable || downMachines.has(name))
     return { ...common, check: "MachineDown", message: machineDownMessage(name), remedy: remedies.machineDown(name) };
   const how = state === "leaderless" ? "is cut off from the other members" : "does not answer";
   return {
@@ -100,8 +104,14 @@ function missingMargin(down: readonly VoterState[], { voters, remedies }: StoreF
   ];
 }
 
-function holdOf({ state }: VoterState): number {
+function holdOf({ state, downMs, wasUnreachable = false }: VoterState): number {
+  if (wasUnreachable) return remainingHold(holdMs.absentMember, downMs);
   return state === "stalled" || state === "leaderless" ? holdMs.stalledMember : holdMs.absentMember;
+}
+
+/** Probes of a silent machine take seconds to fail. That time counts, or a quick reboot would go unreported. */
+function remainingHold(wholeMs: number, downMs: number): number {
+  return downMs - probeGapMs >= wholeMs ? holdMs.confirmation : wholeMs;
 }
 
 function namesOf(voters: readonly VoterState[]): readonly string[] {

@@ -6,7 +6,7 @@ export const probeAgainMs = 700;
 export const probeCall = { timeoutMs: 2_000 } as const;
 /** For a member that has missed a probe. A new connection takes a busy machine longer, which must not look like a stall. */
 export const patientCall = { timeoutMs: 7_000 } as const;
-/** While all voters are up. Otherwise the list is read after each probe, since the missing one may have left. */
+/** While all members are voters and up. Otherwise the list is read after each probe, since one may have left or been promoted. */
 export const memberListEveryMs = 10_000;
 
 export const reporterLeaseSeconds = 5;

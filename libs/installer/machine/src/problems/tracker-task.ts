@@ -52,8 +52,8 @@ class TrackerTask implements RunningTask {
     this.#context = context;
     this.#sealedSettings = tryReadText(settingsFile) ?? "";
     this.#silentMs = sinceLastWrite(join(files.layout.data("store"), "wal"));
-    const guessed = new Map(apiServers().map((server) => [hostOf(server), hostOf(server)]));
-    this.#voters = new VoterWatch(files, guessed.set(settings.address, settings.name), this.#silentMs ?? 0);
+    const guess = { own: settings, others: apiServers().map(hostOf), downMs: this.#silentMs ?? 0 };
+    this.#voters = new VoterWatch(files, guess);
     this.#sharing = new StoreSharing({
       files,
       name: settings.name,

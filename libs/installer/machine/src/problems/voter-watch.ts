@@ -15,36 +15,49 @@ const { Cluster, Maintenance } = etcdserverpb;
 /** A voter and where it is. */
 export type Voter = VoterState & { readonly address: string };
 
+type OwnMachine = Pick<Voter, "name" | "address">;
+
+/** Where a watch begins. */
+export type FirstGuess = {
+  readonly own: OwnMachine;
+  /** These addresses and its own stand for the voters until a member has listed them. */
+  readonly others: readonly string[];
+  /** For how long none of them has been seen up. */
+  readonly downMs: number;
+};
+
 type Probe = {
   name: string;
   /** Undefined until the first probe has ended. */
   state: VoterState["state"] | undefined;
   upAtMs: number;
+  wasUnreachable: boolean;
   readonly stopping: AbortController;
 };
 
 export class VoterWatch {
   readonly #files: MachineFiles;
+  readonly #own: OwnMachine;
   /** By address. */
   readonly #probes = new Map<string, Probe>();
   #listedMs = -Infinity;
+  /** Whether a member was joining when they were listed, or two voters waited for a third. */
+  #isGrowing = false;
   #hasAskedAll = false;
   #isStopped = false;
 
-  /**
-   * `guessed` has names by address, which stand for the voters until a member has listed them. None of them has been seen up
-   * for `downMs`.
-   */
-  constructor(files: MachineFiles, guessed: ReadonlyMap<string, string>, downMs: number) {
+  constructor(files: MachineFiles, { own, others, downMs }: FirstGuess) {
     this.#files = files;
+    this.#own = own;
+    const guessed = new Map(others.map((address) => [address, address])).set(own.address, own.name);
     this.#watch(guessed, performance.now() - downMs);
   }
 
   /** Undefined until each has been asked once. One that joins later is left out until it has. */
   voters(): readonly Voter[] | undefined {
     const nowMs = performance.now();
-    const voters = [...this.#probes].flatMap(([address, { name, state, upAtMs }]) =>
-      state === undefined ? [] : { name, address, state, downMs: nowMs - upAtMs },
+    const voters = [...this.#probes].flatMap(([address, { name, state, upAtMs, wasUnreachable }]) =>
+      state === undefined ? [] : { name, address, state, downMs: nowMs - upAtMs, wasUnreachable },
     );
     this.#hasAskedAll ||= voters.length === this.#probes.size;
     return this.#hasAskedAll && voters.length > 0 ? voters : undefined;
@@ -64,7 +77,7 @@ export class VoterWatch {
     }
     for (const [address, name] of names) {
       const known = this.#probes.get(address);
-      const probe = known ?? { name, state: undefined, upAtMs, stopping: new AbortController() };
+      const probe = known ?? { name, state: undefined, upAtMs, wasUnreachable: false, stopping: new AbortController() };
       probe.name = name;
       this.#probes.set(address, probe);
       if (known === undefined) void this.#run(address, probe);
@@ -79,12 +92,24 @@ export class VoterWatch {
       const isListening = isConnected || (await accepts(storePort(address)));
       if (isListening && !isConnected && probe.state !== undefined) probe.state = "stalled";
       const answer = isListening ? await this.#ask(member, isConnected ? probeCall : patientCall) : undefined;
-      probe.state = answer ?? (await whySilent(address));
-      if (probe.state === "up") probe.upAtMs = performance.now();
+      if (answer === undefined && isConnected) probe.state = "stalled";
+      this.#record(probe, answer ?? (await whySilent(address)));
       const pauseMs = probe.state === "up" ? probeEveryMs : probeAgainMs;
       await sleep(pauseMs, undefined, { signal, ref: false }).catch(() => undefined);
     }
     member.close();
+  }
+
+  #record(probe: Probe, state: VoterState["state"]): void {
+    probe.state = state;
+    if (state === "up") probe.upAtMs = performance.now();
+    if (state === "up" || state === "unreachable") probe.wasUnreachable = state === "unreachable";
+    // Without a quorum in sight, this machine may be the one that is cut off.
+    if (!this.#seesQuorum()) for (const each of this.#probes.values()) each.wasUnreachable = false;
+  }
+
+  #seesQuorum(): boolean {
+    return this.#probes.values().some(({ state }) => state === "up");
   }
 
   /** Undefined if the member does not answer. */
@@ -93,7 +118,7 @@ export class VoterWatch {
       return await member.call(async (channel) => {
         const { leader } = await channel.unary(Maintenance.Status, {}, call);
         // A member without a leader may have an old list.
-        const isBestSource = leader !== 0n || ![...this.#probes.values()].some(({ state }) => state === "up");
+        const isBestSource = leader !== 0n || !this.#seesQuorum();
         if (isBestSource && this.#isListDue()) this.#take(await channel.unary(Cluster.MemberList, {}, call));
         return leader === 0n ? "leaderless" : "up";
       });
@@ -104,7 +129,7 @@ export class VoterWatch {
 
   #isListDue(): boolean {
     const areAllUp = [...this.#probes.values()].every(({ state }) => state === "up");
-    return !areAllUp || performance.now() - this.#listedMs > memberListEveryMs;
+    return !areAllUp || this.#isGrowing || performance.now() - this.#listedMs > memberListEveryMs;
   }
 
   #take({ members }: etcdserverpb.MemberListResponse): void {
@@ -113,7 +138,11 @@ export class VoterWatch {
     const isFirst = this.#listedMs === -Infinity;
     const upAtMs = isFirst ? Math.min(...[...this.#probes.values()].map((probe) => probe.upAtMs)) : performance.now();
     this.#listedMs = performance.now();
-    this.#watch(new Map(voters.map((voter) => [addressOf(voter), voter.name || addressOf(voter)])), upAtMs);
+    this.#isGrowing = voters.length < members.length || voters.length === 2;
+    // After a move the list has the old addresses until there is a quorum, and only the own member can tell the new ones.
+    const placeOf = (voter: etcdserverpb.Member): string =>
+      voter.name === this.#own.name ? this.#own.address : addressOf(voter);
+    this.#watch(new Map(voters.map((voter) => [placeOf(voter), voter.name || addressOf(voter)])), upAtMs);
   }
 }
 
