@@ -17,6 +17,8 @@ const moveObjectiveMs = 5_000;
 const observationMsMax = 75_000;
 /** A program compiles its code during its first requests. With all machines on one host, that would delay the first failover. */
 const warmUpMs = 40_000;
+/** A machine that fails again within seconds of its return would have one incident for both faults. */
+const betweenFaultsMs = 15_000;
 const warmPaths = new WeakMap<ApplicationCluster, ReadonlySet<PathGroup>>();
 
 export async function runApplicationScenario(scenario: ApplicationScenario, options: RunOptions): Promise<RunResult> {
@@ -77,6 +79,7 @@ async function runOn(
       else if (ms > (objectiveMs ?? Infinity))
         options.say(`          ${path}, after ${Math.round(ms)} ms: ${lastError}`);
     }
+    if (outcomes !== undefined) await stage.sleep(betweenFaultsMs);
     await awaitWhole(cluster);
     return outcomes !== undefined;
   };

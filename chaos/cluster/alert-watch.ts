@@ -6,7 +6,7 @@ import { tryReadText } from "@keelson/adapters/node";
 import { AppError, tryParseJson } from "@keelson/base";
 import type { Incident } from "@keelson/findings/problems";
 import { isAlive } from "@keelson/supervisor";
-import { onPath, type Ran, runCommand } from "../../test/e2e/local-cluster.ts";
+import { onPath, type Ran } from "../../test/e2e/local-cluster.ts";
 import { type Alertmanager, alertmanagerProgram, startAlertmanager } from "../../test/fixtures/alertmanager.ts";
 import { outputOf } from "../../test/fixtures/machines/lab.ts";
 import { labId } from "../../test/fixtures/machines/real-machines.ts";
@@ -57,9 +57,6 @@ export class AlertWatch {
     if (!(await becomes(isWell, quietLimitMs)))
       throw new Error(`the cluster has a problem before any fault:\n${(await lab.keelson("status")).out}`);
     const enter = ["nsenter", `--net=/run/netns/keelson-${labId(lab.folder)}`, "--"];
-    // A bridge has the lowest MAC address of its ports, so a power cut could make Alertmanager unreachable until ARP expires.
-    const pin = "ip link set keelson0 address $(ip -brief link show keelson0 | awk '{ print $3 }')";
-    outputOf(await runCommand("nsenter", [...enter.slice(1), "sh", "-c", pin]), [pin]);
     const alertmanager = await startAlertmanager(alertmanagerAddress, enter);
     outputOf(await lab.keelson("notify", "--alertmanager", alertmanager.url), ["notify"]);
     return new AlertWatch(lab, alertmanager);
@@ -72,7 +69,9 @@ export class AlertWatch {
   ): Promise<readonly Violation[]> {
     const { keelson, say } = this.#lab;
     const isQuiet = async (): Promise<boolean> =>
-      (await this.#alertmanager.alerts()).length === 0 && (await keelson("status", "--check")).code === 0;
+      this.#lab.machines.every((name) => this.#changesOf(name).at(-1)?.state === "ready") &&
+      (await this.#alertmanager.alerts()).length === 0 &&
+      (await keelson("status", "--check")).code === 0;
     await becomes(isQuiet, quietLimitMs);
     const left = (await this.#alertmanager.alerts()).map(({ annotations }) => annotations["summary"] ?? "");
     const since = ["incidents", "--since", new Date(this.#startedMs).toISOString()];
@@ -107,8 +106,10 @@ export class AlertWatch {
   #faultOf({ label, atMs }: Mark, marks: readonly Mark[]): InjectedFault {
     const machines = this.#machinesIn(label);
     const heals = marks.filter((mark) => mark.kind === "heal" && mark.atMs > atMs);
-    const heal = heals.find((mark) => this.#machinesIn(mark.label).some((name) => machines.includes(name))) ?? heals[0];
-    const healedMs = heal?.atMs ?? atMs;
+    // Where faults overlap, the label says which one a heal ends.
+    const next = marks.find((mark) => mark.atMs > atMs && (mark.kind === "fault" || mark.kind === "heal"));
+    const named = heals.find((mark) => this.#machinesIn(mark.label).some((name) => machines.includes(name)));
+    const healedMs = (next?.kind === "heal" ? next : (named ?? heals[0]))?.atMs ?? atMs;
     const each = machines.map((name) => this.#comebacksOf(name, { atMs, healedMs }));
     const together = {
       fromMs: Math.min(heals[0]?.atMs ?? atMs, ...each.flat().map(({ fromMs }) => fromMs)),

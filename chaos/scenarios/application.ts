@@ -11,12 +11,12 @@ const machines = ["cp-1", "cp-2", "cp-3", ...workers];
 
 /**
  * The first fault of each kind lasts until the control plane has reacted too, which must not make a path fail again. The
- * others end as soon as every path has recovered.
+ * others last until their alert is due.
  */
-const observeMsMin = { first: 60_000, later: 4_000 } as const;
+const observeMsMin = { first: 60_000, later: 15_000 } as const;
 /** How long a machine that reboots is off. */
 const offMs = 8_000;
-const roundMs = 40_000;
+const roundMs = 70_000;
 
 type Fault = Omit<Outage, "observeMsMin" | "paths">;
 

@@ -26,12 +26,14 @@ async function eachReplaced({ cluster, fault, heal, sleep, soon }: MachinesStage
   }
 }
 
-async function cutAndBoot({ cluster, fault, heal, sleep }: MachinesStage): Promise<void> {
+async function cutAndBoot({ cluster, fault, heal, sleep, soon }: MachinesStage): Promise<void> {
   for (const name of ["cp-1", "cp-3"]) {
     await fault(`power cut of ${name}`, () => cluster.act("cut", name));
     await sleep(failoverMs);
     await heal(`${name} boots`, () => cluster.act("boot", name));
     await sleep(10_000);
+    await soon(`${name} serves the API`, () => cluster.servesApi(name));
+    await sleep(settleMs);
   }
 }
 
