@@ -188,9 +188,15 @@ describe.skipIf(chromiumPath() === undefined)("the dashboard's views (needs chro
     await first.page.reload();
     await first.page.getByRole("link", { name: "See the control plane" }).click();
     await first.sees("No quorum: 1 of 3 members answer");
+    await first.page.getByRole("heading", { name: /^The store has no quorum/ }).waitFor();
     await screenshot(first.page, "no-quorum-control-plane");
     for (const { name } of members) await manage("start", name);
     await checkRecovery(tabs, kubectl, "after-quorum");
+    await first.visit("/incidents");
+    const ended = first.page.getByRole("listitem").filter({ hasNotText: "ongoing" });
+    await ended.getByRole("heading", { name: /^The store has no quorum/ }).waitFor();
+    await screenshot(first.page, "incidents");
+    expect(await accessibilityViolations(first.page)).toEqual([]);
 
     await world.tab.visit("/objects/pods");
     await world.cluster.down();
