@@ -185,10 +185,11 @@ test("a replica returns as a replica, and the first member of a grown store foun
     await store.ready();
     expect((await store.channel(member).unary(KV.Range, { key })).count).toBe(1);
   }
-  // Peers that dial too late.
+  // Peers that dial too late, and a host that has lost its record of them too.
   await store.kill(1);
   for (const member of [2, 3, 4]) store.signal(member, "SIGSTOP");
   store.loseDisk(1);
+  rmSync(join(store.directory, ".state"), { recursive: true });
   store.spawn(1);
   expect((await retried(() => store.channel(1).unary(KV.Range, { key }))).count).toBe(0);
   for (const member of [2, 3, 4]) store.signal(member, "SIGCONT");

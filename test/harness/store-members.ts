@@ -79,7 +79,8 @@ export class StoreMembers<Id extends number | string = number> {
     const flags = Object.entries(this.#flagsOf(member, launch)).map(([name, value]) => `--${name}=${value}`);
     const [program = "", ...words] = [...command, ...flags, ...args];
     const log = openSync(this.logFile(member), "a");
-    const child = spawn(program, words, { stdio: ["ignore", log, log], env: { ...process.env, ...env } });
+    const state = { XDG_STATE_HOME: join(this.#options.directory, ".state") };
+    const child = spawn(program, words, { stdio: ["ignore", log, log], env: { ...process.env, ...state, ...env } });
     closeSync(log);
     alive.add(child);
     child.once("exit", () => alive.delete(child));

@@ -1,5 +1,6 @@
 // Entry point of keelson-store: runs the store service with the Node.js adapters.
 import { existsSync } from "node:fs";
+import { isAbsolute, join, resolve } from "node:path";
 import { makeIgnoredDirectory } from "@keelson/adapters/ignored-directory";
 import { ConnectionBudget, exitAtOnce } from "@keelson/adapters/node";
 import { memorySettings, tuneProgram } from "@keelson/adapters/memory";
@@ -32,6 +33,7 @@ import { configFileOf } from "./config-file.ts";
 import { parseStoreConfig, type StoreConfig, storeHelp } from "./config.ts";
 import { identityFile } from "./member/store-identity.ts";
 import { damageNoteFile } from "./repair/damage-note.ts";
+import type { RecordPlace } from "./repair/membership-record.ts";
 import { repairHistoryFile } from "./repair/repair-history.ts";
 import { setAsideDirectory } from "./repair/set-aside.ts";
 import { progressFile } from "./replica/lag.ts";
@@ -69,6 +71,13 @@ function writeNow({ path, text }: { readonly path: string; readonly text: string
  */
 function withoutFounding(config: StoreConfig): StoreConfig {
   return config.initialCluster.length > 1 ? config : { ...config, initialClusterState: "existing" };
+}
+
+/** In the user's state directory, as the XDG Base Directory Specification names it. */
+function recordPlaceOf({ dataDir }: StoreConfig): RecordPlace | undefined {
+  const { XDG_STATE_HOME: given = "", HOME: home = process.env["USERPROFILE"] ?? "" } = process.env;
+  const state = isAbsolute(given) ? given : join(home, ".local/state");
+  return isAbsolute(state) ? { directory: join(state, "keelson-store"), dataDir: resolve(dataDir) } : undefined;
 }
 
 useNativeCrc32c();
@@ -128,7 +137,7 @@ await runMain({
           const { openEventBus } = await import("@keelson/adapters/nats");
           return must(openEventBus(world, { ...access, seedFile }, "store"), "event log servers are configured");
         },
-        repair: { writeNow, restart: restartProcess, mountPointOf },
+        repair: { writeNow, restart: restartProcess, mountPointOf, recordPlace: recordPlaceOf(config) },
         removed: () => {
           logger.log(
             "warn",

@@ -23,6 +23,8 @@ export class PeerNetwork {
   readonly mountPoints: readonly string[];
   /** The peer URLs of the last process that has dialled this member without being a known peer. */
   strangerUrls: readonly string[] = [];
+  /** The peer URLs that this member has recorded outside its data directory, if it has found that empty. */
+  recordedUrls: readonly string[] = [];
   readonly #world: StoreWorld;
   readonly #config: StoreConfig;
   readonly #serverTls: LiveTls | undefined;

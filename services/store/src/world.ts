@@ -19,6 +19,7 @@ import type {
 import type { EventLogConfig } from "./config.ts";
 import type { DiskSpace } from "./member/disk-alarm.ts";
 import type { StoreNode } from "./member/store-node.ts";
+import type { RecordPlace } from "./repair/membership-record.ts";
 
 export type StoreWorld = {
   readonly clock: Clock;
@@ -59,6 +60,8 @@ export type StoreWorld = {
     /** Ends the process at once, and starts it again. */
     readonly restart: () => void;
     readonly mountPointOf: (directory: string) => string;
+    /** Where the member records its peers; undefined if the user has no state directory. */
+    readonly recordPlace?: RecordPlace | undefined;
   };
   /** Ends the process: the disk failed, or there is damage that cannot be repaired. */
   readonly fatal: (error: unknown) => void;

@@ -1,15 +1,19 @@
 // Tells a member's first start from a later one that finds its directory empty. Only the peers know.
+import type { Clock, Telemetry } from "@keelson/ports";
 import { hexId, type RaftGroup } from "@keelson/replication";
 import type { StoreConfig } from "../config.ts";
 import { firstIdentity } from "../member/store-identity.ts";
 import type { DamageNote } from "./damage-note.ts";
 import {
+  attemptPauseMaxMs,
   attemptPauseMinMs,
   earlierRunCheckMs,
   firstStartListenMs,
   foundingCheckMs,
   foundingDoubtMs,
+  waitingNextMs,
 } from "./limits.ts";
+import type { MembershipRecord } from "./membership-record.ts";
 import { type PeerAnswer, PeerSurvey } from "./peer-survey.ts";
 import type { RepairParts } from "./repair-parts.ts";
 
@@ -30,6 +34,39 @@ export async function findEarlierRun({
         await scope.sleep(attemptPauseMinMs);
     });
   return earlierRunIn(await survey.ask(), survey, config);
+}
+
+/**
+ * For a member whose flags name no peer, but whose record does. It founds nothing while one of those may have the store's data.
+ * Undefined if there is none, or if the store no longer has this member.
+ */
+export async function findRecordedRun(
+  { config, network, scope }: Pick<RepairParts, "config" | "network" | "scope">,
+  record: MembershipRecord,
+  { clock, telemetry }: { readonly clock: Clock; readonly telemetry: Telemetry },
+): Promise<DamageNote | undefined> {
+  let peers = await record.peersWithData();
+  if (peers.length === 0) return undefined;
+  network.recordedUrls = peers.flat();
+  const survey = new PeerSurvey({ config, network, scope });
+  // The peers may have changed while this member was down. Those that replaced them dial it.
+  return network.listening([survey.registration], async () => {
+    for (let logAtMs = clock.monoMs(); !scope.stopped; peers = await record.peersWithData()) {
+      const answers = await survey.ask();
+      const note = await earlierRunIn(answers, survey, config);
+      const silent = peers.filter((urls) => !answers.some(({ url }) => urls.includes(url)));
+      if (note !== undefined || silent.length === 0 || (await survey.fittingFlags(answers)).length > 0) return note;
+      if (clock.monoMs() >= logAtMs) {
+        logAtMs = clock.monoMs() + waitingNextMs;
+        telemetry.logger.log("error", "this member's directory is empty, and its former peers do not answer", {
+          peers: silent.flat(),
+          do: `start them. To found a new, empty store instead, remove ${record.path}, or use another --initial-cluster-token`,
+        });
+      }
+      await scope.sleep(attemptPauseMaxMs);
+    }
+    return undefined;
+  });
 }
 
 /**

@@ -26,6 +26,8 @@ export const firstStartListenMs = 350;
 /** It still heeds them for this long afterwards, at this interval. Later its own writes count for more. */
 export const foundingDoubtMs = 30_000;
 export const foundingCheckMs = 100;
+/** Beyond this many records of members' peers in a user's state directory, those of members without data are removed. */
+export const membershipRecordsMax = 256;
 /** How often a member whose log is still empty asks its peers whether it has run before. */
 export const earlierRunCheckMs = 2_000;
 /** How long a damaged member waits to hear from any peer, if it may have none. */

@@ -1,4 +1,4 @@
-// Finds out what the cluster knows, for a member that cannot trust its own files. It asks the peers that its flags name,
+// Finds out what the cluster knows, for a member that cannot trust its own files. It asks the peers that its flags or its record name,
 // those that dial its address, and those that any of them lists.
 import { RpcError, type RpcRegistration, rpcStatus, type Scope, streaming } from "@keelson/ports";
 import { type ClusterDescription, describeCluster, type Member, usableUrls } from "@keelson/replication";
@@ -48,6 +48,7 @@ export class PeerSurvey {
       return description === undefined ? [] : [{ ...description, url }];
     };
     this.#learn({ name: "", peerUrls: this.#network.strangerUrls });
+    this.#learn({ name: "", peerUrls: this.#network.recordedUrls });
     const answers = (await Promise.all(this.urls.map(describe))).flat();
     for (const { mark } of answers) for (const member of mark.members) this.#learn(member);
     return answers.toSorted((a, b) => b.mark.confIndex - a.mark.confIndex);

@@ -21,8 +21,9 @@ import type { StoreNode } from "../member/store-node.ts";
 import type { PeerNetwork } from "../peer-network.ts";
 import type { StoreWorld } from "../world.ts";
 import { type DamageNote, noteFile, noteOf, readNote, removeNote, type RepairKind } from "./damage-note.ts";
-import { findEarlierRun, findEarlierRunLater, findEarlierRunOfFounder } from "./empty-directory.ts";
+import { findEarlierRun, findEarlierRunLater, findEarlierRunOfFounder, findRecordedRun } from "./empty-directory.ts";
 import { attemptPauseMinMs, setAsideCheckMs, setAsideKeptMs } from "./limits.ts";
+import { MembershipRecord } from "./membership-record.ts";
 import { repairDatabase } from "./repair-database.ts";
 import { RepairHistory } from "./repair-history.ts";
 import { repairLog } from "./repair-log.ts";
@@ -38,6 +39,7 @@ export class SelfRepair {
   readonly #config: StoreConfig;
   readonly #network: PeerNetwork;
   readonly #history: RepairHistory;
+  readonly #membership: MembershipRecord | undefined;
   readonly #scope: OwnedScope;
   #underWay: Pick<DamageNote, "kind" | "cause"> | undefined;
   /** The data directory was empty when this process started. */
@@ -51,6 +53,11 @@ export class SelfRepair {
     this.#network = network;
     this.#scope = world.scope.child("repair");
     this.#history = new RepairHistory({ ...world, dataDir: config.dataDir });
+    this.#membership = MembershipRecord.of(config, {
+      disk,
+      logger: telemetry.logger,
+      place: world.repair?.recordPlace,
+    });
     this.setAside = new SetAside(disk, config);
     this.values = new ValueRepairs({
       clock,
@@ -128,6 +135,7 @@ export class SelfRepair {
         const find = isFounder ? findEarlierRunOfFounder : findEarlierRunLater;
         this.#restartFor(await find({ config: this.#config, network: this.#network, scope }, group));
       });
+    this.#membership?.keep(group, scope);
     scope.run("set-aside", () => this.#limitSetAside(node));
     // A new member's state is empty, and has no users either. Unlike one that a person has added, it has clients already.
     const last = this.#history.repairs.findLast(({ kind }) => kind === "member");
@@ -171,7 +179,9 @@ export class SelfRepair {
     if (!isEmpty) return note;
     // The directory was emptied under a running member, so this is no first start, whoever answers.
     if (note !== undefined) return { ...note, kind: "member", wasEmpty: true };
-    return findEarlierRun({ config: this.#config, network: this.#network, scope: this.#scope });
+    const parts = { config: this.#config, network: this.#network, scope: this.#scope };
+    const record = this.#config.initialCluster.length > 1 ? undefined : this.#membership;
+    return (record && (await findRecordedRun(parts, record, this.#world))) ?? findEarlierRun(parts);
   }
 
   async #repair(note: DamageNote, claimIdentity: () => Promise<StoreIdentity>): Promise<boolean> {
