@@ -2,7 +2,7 @@
 // false. For a range, every key must pass; an empty range counts as one missing key.
 import { compareBytes } from "@keelson/base";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
-import { modRevisionOf, type PastView, scan, type StepMeter, type Steps, storedAt } from "@keelson/mvcc";
+import { modRevisionOf, type PastView, scan, type StepMeter, type Steps, storedAt, summaryOf } from "@keelson/mvcc";
 import { keyRange } from "./key-range.ts";
 
 const target = etcdserverpb.CompareTarget;
@@ -38,6 +38,8 @@ function* holdsForRange(view: PastView, compare: etcdserverpb.Compare, meter: St
 function holdsForStored(view: PastView, compare: etcdserverpb.Compare, stored: Uint8Array): boolean {
   // Fast path for the compare that Kubernetes sends with every update.
   if (compare.target === target.MOD) return agrees(compare, modRevisionOf(stored) - (compare.modRevision ?? 0));
+  if (compare.target !== target.VALUE)
+    return agrees(compare, orderOf(compare, { ...noKeyValue, ...summaryOf(stored) }));
   return agrees(compare, orderOf(compare, mvccpb.KeyValue.decode(view.log.whole(stored))));
 }
 

@@ -10,6 +10,7 @@ import {
   rangeSlices,
   type StepMeter,
   type Steps,
+  summaryOf,
   wholeLengthOf,
   type WriteTxn,
 } from "@keelson/mvcc";
@@ -154,10 +155,10 @@ export class TxnRun {
     const { reads } = this.#options;
     reads?.nextOperation();
     const wantsPrevKv = request.prevKv && reads !== undefined;
-    const before = wantsPrevKv || keepsAnything(request) ? this.#store.get(request.key) : undefined;
-    const kept = keepsAnything(request) ? mvccpb.KeyValue.decode(must(before, "the key was checked")) : request;
-    const { value } = request.ignoreValue ? kept : request;
-    const { lease } = request.ignoreLease ? kept : request;
+    const before = wantsPrevKv || request.ignoreValue ? this.#store.get(request.key) : undefined;
+    const stored = request.ignoreLease ? this.#store.tables.current.get(request.key) : undefined;
+    const { value } = request.ignoreValue ? mvccpb.KeyValue.decode(must(before, "the key was checked")) : request;
+    const { lease } = request.ignoreLease ? summaryOf(must(stored, "the key was checked")) : request;
     txn.put({ key: request.key, value, lease });
     const holdsPrevKv = wantsPrevKv && before !== undefined && reads.hold(before.length);
     return { header: this.#header(), prevKv: holdsPrevKv ? before : undefined };

@@ -5,7 +5,7 @@ export type { Erasure } from "./erase.ts";
 export type { RevisionLog } from "./revision-log.ts";
 export { storedAt, valueAt } from "./history.ts";
 export type { PastView } from "./history.ts";
-export { keyOf, modRevisionOf, valueSpan, wholeLengthOf } from "./key-value-bytes.ts";
+export { keyOf, modRevisionOf, summaryOf, valueSpan, wholeLengthOf } from "./key-value-bytes.ts";
 export { decodedEventBytes, keyBytesMax } from "./limits.ts";
 export { MvccStore } from "./mvcc-store.ts";
 export type { MvccStoreOptions } from "./mvcc-store.ts";

@@ -77,7 +77,7 @@ export type StoreNodeOptions = {
   readonly certificateUsers: boolean;
   readonly onFatal: (error: unknown) => void;
   /** Without it, a damaged value is fatal like other damage. */
-  readonly valueRepairs?: Pick<ValueRepairs, "found" | "tolerating" | "claim"> | undefined;
+  readonly valueRepairs?: Pick<ValueRepairs, "found" | "tolerating" | "claim" | "hasDamage"> | undefined;
   /** Removes the files that repairs have set aside, because they may have erased values. */
   readonly removeDamagedFiles?: () => Promise<void>;
   /** The cluster has removed this member. */
@@ -111,6 +111,8 @@ export interface StoreNode {
   clusterTimeMs(): number;
   /** True for a replica, until an operator promotes it. */
   isReplica(): boolean;
+  /** True while the store has no other member. */
+  isAlone(): boolean;
   /** True while a CORRUPT alarm is active. */
   corrupt(): boolean;
   /** True while this member's disk is full. */
@@ -151,6 +153,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
       onReleased: () => sweep.poke(),
     });
   let term = 0;
+  let memberCount = 0;
   const headers = new ResponseHeaders({ ...raft, revision: () => state.revision, term: () => term });
   const hub = new WatchHub({ ...options, state, metrics, turns, seed: random32(), header: headers.at });
   const tokens = new AuthTokens({
@@ -214,6 +217,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   });
   const follow = (status: RaftStatus): void => {
     term = status.term;
+    memberCount = status.members.length;
     time.leadership(status.role === "leader" ? term : undefined);
   };
   follow(group.status());
@@ -248,6 +252,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     random32,
     requestTimeoutMs: timeoutMs,
     isReplica: () => group.isLearner && isReplicaId(raft.memberId),
+    isAlone: () => memberCount === 1,
     corrupt: () => raised(CORRUPT),
     diskFull: () => diskAlarm.isRaised,
     snapshotProblem: () => snapshotRoom.problem,

@@ -9,6 +9,7 @@ import type { RevisionRecord, StoredRevision } from "@keelson/mvcc";
 import type { Clock, Counter, Metrics } from "@keelson/ports";
 import { Turns } from "@keelson/process";
 import type { ExactInt64 } from "@keelson/wire";
+import type { ValueRepairs } from "../repair/value-repairs.ts";
 import { BoundedMap } from "./bounded-map.ts";
 import { catchUpCacheMax, watchResponseBytes } from "./limits.ts";
 import type { WatchSink } from "./paged-watch-response.ts";
@@ -31,6 +32,8 @@ export type WatchHubOptions = {
   readonly progressNotifyMs: number;
   /** Shared with the member's other background work. Default: its own. */
   readonly turns?: Turns;
+  /** With it, a damaged value ends only the streams that need it. */
+  readonly valueRepairs?: Pick<ValueRepairs, "claim"> | undefined;
 };
 
 /** The events of one batch for one group of watchers, each with its revision. */
@@ -114,7 +117,7 @@ export class WatchHub {
     for (const { madeRevision, revision } of results) {
       if (!madeRevision) continue;
       const stored = must(this.options.state.openRevisionFrom(revision), "an applied revision is in the log");
-      const record = stored.readSinglePage();
+      const record = this.#readWhole(stored);
       if (record === undefined) {
         this.#dispatch(records.splice(0));
         this.#passOver(stored);
@@ -127,7 +130,17 @@ export class WatchHub {
     this.#dispatch(records);
   }
 
-  /** The watchers of a revision of several pages leave the head, and read those at their own pace. */
+  /** Undefined if it has several pages, or a damaged value. Most watchers do not ask for the previous values. */
+  #readWhole(stored: StoredRevision): RevisionRecord | undefined {
+    try {
+      return stored.readSinglePage();
+    } catch (error) {
+      if (this.options.valueRepairs?.claim(error) === undefined) throw error;
+      return undefined;
+    }
+  }
+
+  /** The watchers of such a revision leave the head, and read it at their own pace. */
   #passOver(stored: StoredRevision): void {
     const { revision } = stored;
     this.recent.push({ revision });

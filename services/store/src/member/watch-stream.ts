@@ -242,7 +242,13 @@ export class WatchStream {
     const watcher = this.#lagging.values().next().value;
     if (watcher === undefined) return;
     this.#lagging.delete(watcher);
-    if (this.#catchUp(watcher)) this.#lagging.add(watcher);
+    try {
+      if (this.#catchUp(watcher)) this.#lagging.add(watcher);
+    } catch (error) {
+      if (this.#hub.options.valueRepairs?.claim(error) === undefined) throw error;
+      this.#blocked = true; // until its owner closes it
+      return this.#sink.fail?.(error);
+    }
     if (this.#lagging.size > 0) return this.#pump();
     this.#releaseHistory();
     this.answerProgress();

@@ -1,6 +1,6 @@
 // Repairs single values while the member serves. The state reports a damaged value just before the read throws.
 //
-// Only some readers can bear that error: the scrub, a peer's read, and a client's request, which is repeated. Any other
+// Only some readers can bear that error: the scrub, the archive, a watch, a peer's read, and a client's request. Any other
 // may be left half done, such as an entry that is being applied. So unless one of the former claims the error within
 // the turn, the member restarts, and fetches the value before it applies anything (repair-database.ts).
 import { text } from "@keelson/base";
@@ -51,6 +51,11 @@ export class ValueRepairs {
     this.#unclaimed.add(error);
     clock.soon(() => this.#unclaimed.has(error) && onFatal(error));
   };
+
+  /** True while a damaged value waits for a sound copy. */
+  get hasDamage(): boolean {
+    return this.#damaged.size > 0;
+  }
 
   /** Runs a read that can bear a damaged value. */
   tolerating<T>(read: () => T): T {

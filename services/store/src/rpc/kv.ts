@@ -27,6 +27,7 @@ import { isDiskFull } from "@keelson/replication";
 import { etcdserverpb } from "@keelson/wire";
 import { writeMethod } from "./client-write.ts";
 import { appliedResponse, messageOf, refuse, valueOf } from "./outcome.ts";
+import { checkWriteReads } from "./write-reads.ts";
 
 const { KV, CompactionResponse } = etcdserverpb;
 
@@ -46,6 +47,8 @@ export function kvService(node: StoreNode): RpcRegistration[] {
     }),
     writeMethod(node, { method: KV.Put, spanName: "store.put" }, async (request, { context, actor, cause, traced }) => {
       refuse(checkPut(request));
+      const checking = checkWriteReads(node, { requestPut: request }, context);
+      if (checking !== undefined) await checking;
       const result = await traced(node.proposeGrowth({ put: request, cause, actor }));
       const parts = putParts(appliedResponse("put", result), node.headers.at(result.revision));
       return answers.answerWrite(parts, context, result.revision);
@@ -53,6 +56,8 @@ export function kvService(node: StoreNode): RpcRegistration[] {
     writeMethod(node, { method: KV.DeleteRange, spanName: "store.delete" }, async (request, write) => {
       const { context, actor, cause, traced } = write;
       refuse(checkDeleteRange(request));
+      const checking = checkWriteReads(node, { requestDeleteRange: request }, context);
+      if (checking !== undefined) await checking;
       const result = await traced(node.proposer.propose({ deleteRange: request, cause, actor }));
       const parts = deleteParts(appliedResponse("deleteRange", result), node.headers.at(result.revision));
       return answers.answerWrite(parts, context, result.revision);
@@ -60,6 +65,8 @@ export function kvService(node: StoreNode): RpcRegistration[] {
     writeMethod(node, { method: KV.Txn, spanName: "store.txn" }, async (request, { context, actor, cause, traced }) => {
       refuse(checkTxn(request, node.options));
       if (isReadOnlyTxn(request)) return readTxn(node, request, context, (parts) => answers.answer(parts, context));
+      const checking = checkWriteReads(node, { requestTxn: request }, context);
+      if (checking !== undefined) await checking;
       const proposal = { txn: request, cause, actor };
       const result = await traced(txnGrows(request) ? node.proposeGrowth(proposal) : node.proposer.propose(proposal));
       const parts = txnParts(appliedResponse("txn", result), node.headers.at(result.revision));

@@ -12,6 +12,7 @@ import type { StoreNode } from "../member/store-node.ts";
 import { type ClientWrite, writeMethod } from "./client-write.ts";
 import { readTxn, refuseOutdated, txnGrows } from "./kv.ts";
 import { refuse, valueOf } from "./outcome.ts";
+import { checkWriteReads } from "./write-reads.ts";
 
 const { Sessions, WithheldReason } = storepb;
 const emptyTxn = etcdserverpb.TxnRequest.decode(emptyBytes);
@@ -44,6 +45,8 @@ export function sessionsService(node: StoreNode): RpcRegistration[] {
 
   const write = async (request: SessionTxn, { context, actor, cause, traced }: ClientWrite): Promise<Response> => {
     const txn = sessionTxnOf(request);
+    const checking = checkWriteReads(node, { requestTxn: txn }, context);
+    if (checking !== undefined) await checking;
     const { session, sequence, lowestOpen } = request;
     const sessionWrite = { session, sequence, lowestOpen, user: actor.user };
     const offer = { write: sessionWrite, proposal: encodeProposal({ txn, cause, actor, sessionWrite }) };

@@ -2,6 +2,7 @@
 import type { Archive, KeyRange, Retention } from "@keelson/archive";
 import type { StoreState } from "@keelson/etcd";
 import type { Clock, Compression, Scope } from "@keelson/ports";
+import type { ValueRepairs } from "../../repair/value-repairs.ts";
 import type { DiskSpace } from "../disk-alarm.ts";
 
 /** Infinity stands for no limit. */
@@ -19,6 +20,8 @@ export interface ArchiveParts {
   readonly clock: Clock;
   readonly scope: Scope;
   readonly compression: Compression;
+  /** With it, a damaged value fails only the task that needs it. */
+  readonly valueRepairs?: Pick<ValueRepairs, "claim"> | undefined;
   /** Lets other work run. Throws AppError once the member stops. */
   readonly pause: () => Promise<void>;
   /** Undefined if it is unknown. */

@@ -106,13 +106,18 @@ export class Sealer {
     }
   }
 
-  #chunks(first: StoredRevision, label: EncodeOptions): Generator<Uint8Array, void> {
+  *#chunks(first: StoredRevision, label: EncodeOptions): Generator<Uint8Array, void> {
     const open = (revision: number): StoredRevision | undefined => this.#parts.state.openRevision(revision);
     const roomBytes = sealFreeShareMax * (this.#parts.diskSpace()?.freeBytes ?? Infinity);
     const bytesMax = Math.max(batchBytesMax, Math.min(segmentSizeMax(this.#parts.settings), roomBytes));
     const batch = openBatch(first, { open, last: label.last, bytesMax });
     const rows = this.#times.stampInSteps(batch.revisions(), this.#lastTimeMs(label.after));
-    return streamedSegmentChunks({ rows: () => rows, eventsByKey: () => batch.eventsByKey() }, label);
+    try {
+      yield* streamedSegmentChunks({ rows: () => rows, eventsByKey: () => batch.eventsByKey() }, label);
+    } catch (error) {
+      void this.#parts.valueRepairs?.claim(error); // the next attempt finds it repaired
+      throw error;
+    }
   }
 
   /** After a crash the archive must not be ahead of the database, whose log may then continue differently. */
