@@ -8,7 +8,7 @@ import { repeat } from "../repeat.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
 import { clusterPassphrase } from "./default-schedule.ts";
 import { pollMs } from "./limits.ts";
-import { withScheduleStore } from "./schedule-store.ts";
+import { OwnScheduleStore } from "./schedule-store.ts";
 
 /** The `f_type` of statfs(2), for file systems whose data are on other hosts. FUSE stands for s3fs, sshfs, GlusterFS and virtiofs. */
 const remoteFileSystems: ReadonlySet<number> = new Set(
@@ -33,11 +33,10 @@ const noBackups: Problem = {
 export function reportBackupPlace({ files, settings }: AgentContext): RunningTask | undefined {
   if (settings.role !== "control-plane") return undefined;
   const passphraseFile = files.pki(backupPassphraseFile);
+  const schedules = new OwnScheduleStore(files, settings.address);
   let isOff = false;
   const findWarnings = async (): Promise<readonly string[]> => {
-    const [schedule, continuous] = await withScheduleStore(files, settings.address, (store) =>
-      Promise.all([store.read(), store.readContinuous()]),
-    );
+    const [schedule, continuous] = await schedules.call((store) => Promise.all([store.read(), store.readContinuous()]));
     const locations = [schedule, continuous].flatMap((backup) => backup?.location ?? []);
     isOff = locations.length === 0 && clusterPassphrase(files) !== undefined;
     if ((await Promise.all(locations.map(isElsewhere))).includes(true)) return [];
@@ -59,7 +58,11 @@ export function reportBackupPlace({ files, settings }: AgentContext): RunningTas
     }
     return { againMs: pollMs, warnings };
   });
-  return { ...task, problems: () => (isOff ? [noBackups] : []) };
+  return {
+    warnings: task.warnings,
+    problems: () => (isOff ? [noBackups] : []),
+    stop: () => Promise.resolve(task.stop()).then(() => schedules.close()),
+  };
 }
 
 async function isElsewhere(location: BackupLocation): Promise<boolean> {

@@ -18,13 +18,14 @@ import {
   runLimitMs,
 } from "./limits.ts";
 import { previousStores } from "./previous-stores.ts";
-import { withScheduleStore } from "./schedule-store.ts";
+import { OwnScheduleStore } from "./schedule-store.ts";
 import { BackupScheduler, type RunOutcome } from "./scheduler.ts";
 
 const commandLine = mainOf("cli");
 
 export function runScheduledBackups({ files, settings }: AgentContext): RunningTask | undefined {
   if (settings.role !== "control-plane") return undefined;
+  const schedules = new OwnScheduleStore(files, settings.address);
   const scheduler = new BackupScheduler({
     machine: settings.name,
     monotonicMs: () => performance.now(),
@@ -32,8 +33,7 @@ export function runScheduledBackups({ files, settings }: AgentContext): RunningT
     withStore: async (use) => {
       // A command that is rolled back must leave no backup behind, and a restore's must not replace a good one.
       const operation = findSettings(files.settings)?.operation;
-      if (operation === undefined || operation.kind === "reconfigure")
-        await withScheduleStore(files, settings.address, use);
+      if (operation === undefined || operation.kind === "reconfigure") await schedules.call(use);
     },
     lacksDefaultBackup: () => {
       const directory = defaultBackupDirectory(files);
@@ -49,13 +49,14 @@ export function runScheduledBackups({ files, settings }: AgentContext): RunningT
     stop: () => {
       isStopped = true;
       clearTimeout(timer);
-      return scheduler.stop();
+      return scheduler.stop().finally(() => schedules.close());
     },
   };
 }
 
 export function runContinuousBackup({ files, settings }: AgentContext): RunningTask | undefined {
   if (settings.role !== "control-plane") return undefined;
+  const schedules = new OwnScheduleStore(files, settings.address);
   const backup = new BackupProcess({
     commandLine: [ownModulesFlag, commandLine],
     dataDir: files.layout.dataDir,
@@ -63,14 +64,14 @@ export function runContinuousBackup({ files, settings }: AgentContext): RunningT
     readSettings: async () => {
       // A restore that is rolled back must not leave a timeline behind.
       if (findSettings(files.settings)?.operation?.kind === "restore") return undefined;
-      return withScheduleStore(files, settings.address, (store) => store.readContinuous());
+      return schedules.call((store) => store.readContinuous());
     },
   });
   return {
     warnings: () => backup.warnings(),
     problems: () => backup.problems(),
     backupSummary: () => backup.summary(),
-    stop: () => backup.stop(),
+    stop: () => backup.stop().finally(() => schedules.close()),
   };
 }
 

@@ -34,7 +34,11 @@ export function keepBackupInventory(context: AgentContext): RunningTask | undefi
     const lastErasure = await lastErasureOf(channel);
     for (const copy of removableCopiesOf(files, settings.name))
       if (await isRemovalAsked(channel, copy)) rmSync(copy.path, { recursive: true, force: true });
-    const { kvs } = await channel.unary(KV.Range, { key: backupKeys, rangeEnd: prefixEnd(backupKeys) }, storeCall);
+    const { kvs } = await channel.unary(
+      KV.Range,
+      { key: backupKeys, rangeEnd: prefixEnd(backupKeys), serializable: true },
+      storeCall,
+    );
     const others = kvs.filter((kv) => !text(kv.key).startsWith(backupInventoriesPrefix));
     const revisions = others.map(({ modRevision }) => modRevision).join();
     if (listed?.revisions !== revisions) listed = { revisions, backups: await configuredBackups(context, signal) };
@@ -96,7 +100,7 @@ async function lastErasureOf(channel: RpcChannel): Promise<number> {
   const newestFirst = { sortTarget: etcdserverpb.SortTarget.MOD, sortOrder: etcdserverpb.SortOrder.DESCEND };
   const { kvs } = await channel.unary(
     KV.Range,
-    { key, rangeEnd: prefixEnd(key), ...newestFirst, limit: 1, keysOnly: true },
+    { key, rangeEnd: prefixEnd(key), ...newestFirst, limit: 1, keysOnly: true, serializable: true },
     storeCall,
   );
   return kvs[0]?.modRevision ?? 0;

@@ -2,16 +2,13 @@
 // are replicated and part of every snapshot, and no Kubernetes client can read them. Settings hold a passphrase and
 // credentials, so they are sealed.
 import { readFileSync } from "node:fs";
-import { createGrpcClient } from "@keelson/adapters/grpc";
-import { createNodeClock } from "@keelson/adapters/node";
 import { type ContinuousSettings, fileError } from "@keelson/backup";
 import { AppError, messageOf } from "@keelson/base";
-import { createEtcdClient, type EtcdClient, prefixRange, type StoreEntry } from "@keelson/etcd-client";
-import type { Logger } from "@keelson/ports";
+import { type EtcdClient, prefixRange, type StoreEntry } from "@keelson/etcd-client";
 import { open, seal, sealingKey } from "../api/sealed.ts";
 import type { MachineFiles } from "../files.ts";
-import { clientUrl } from "../listeners.ts";
 import { backupPassphraseFile, natsSeedFile } from "../pki/shared-keys.ts";
+import { KeptStoreClient } from "../store/store-client.ts";
 import { type BackupSchedule, defaultSchedule } from "./default-schedule.ts";
 
 export type { BackupSchedule };
@@ -189,36 +186,48 @@ function recordOf({ value }: StoreEntry): RunRecord {
 /** The key is derived from the seed of the NATS system user: only control planes have it, and an encrypted backup carries it. */
 const keyPurpose = "backup schedule";
 
-const silent: Logger = { log: () => undefined, with: () => silent };
+/** The schedule store through this machine's member, on a connection that stays open between calls. */
+export class OwnScheduleStore {
+  readonly #files: MachineFiles;
+  readonly #client: KeptStoreClient;
 
-/** Through this machine's member of the store, with the certificates as they are now. */
-export async function withScheduleStore<T>(
+  constructor(files: MachineFiles, address: string) {
+    this.#files = files;
+    this.#client = new KeptStoreClient(() => ({
+      hosts: [address],
+      tls: {
+        ca: this.#read("etcd/ca.crt"),
+        certificate: this.#read("etcd/healthcheck-client.crt"),
+        key: this.#read("etcd/healthcheck-client.key"),
+      },
+    }));
+  }
+
+  async call<T>(use: (store: ScheduleStore) => Promise<T>): Promise<T> {
+    const key = sealingKey(this.#read(natsSeedFile("system")), keyPurpose);
+    return this.#client.call((client) => use(new ScheduleStore(client, key, () => defaultSchedule(this.#files))));
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+
+  #read(name: string): string {
+    const path = this.#files.pki(name);
+    try {
+      return readFileSync(path, "utf8");
+    } catch (error) {
+      throw fileError(`read ${path}`, error);
+    }
+  }
+}
+
+/** For a single use, with the certificates as they are now. */
+export function withScheduleStore<T>(
   files: MachineFiles,
   address: string,
   use: (store: ScheduleStore) => Promise<T>,
 ): Promise<T> {
-  const read = (name: string): string => {
-    try {
-      return readFileSync(files.pki(name), "utf8");
-    } catch (error) {
-      throw fileError(`read ${files.pki(name)}`, error);
-    }
-  };
-  const key = sealingKey(read(natsSeedFile("system")), keyPurpose);
-  const client = createEtcdClient({
-    rpcClient: createGrpcClient(),
-    endpoints: [clientUrl(address)],
-    tls: {
-      ca: read("etcd/ca.crt"),
-      certificate: read("etcd/healthcheck-client.crt"),
-      key: read("etcd/healthcheck-client.key"),
-    },
-    clock: createNodeClock(),
-    telemetry: { logger: silent },
-  });
-  try {
-    return await use(new ScheduleStore(client, key, () => defaultSchedule(files)));
-  } finally {
-    client.close();
-  }
+  const own = new OwnScheduleStore(files, address);
+  return own.call(use).finally(() => own.close());
 }

@@ -19,7 +19,7 @@ import { repeat, type StepResult } from "../repeat.ts";
 import { loadSettings } from "../settings/machine-settings.ts";
 import { isStandbyMember } from "../store/membership.ts";
 import { memberIdText, storeAccess } from "../store/store-access.ts";
-import { storeClient } from "../store/store-client.ts";
+import { KeptStoreClient } from "../store/store-client.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
 import { answerRequests, followKeys } from "./key-transfer.ts";
 import { followEveryMs, rewriteRetryMs, waitingPauseMsMax, waitingPauseMsMin } from "./limits.ts";
@@ -29,15 +29,11 @@ import { ownKeys, type PublishedKeys, type PublishedState, publishKeys, readPubl
 export function keepSecretsEncrypted(context: AgentContext): RunningTask | undefined {
   const { files, settings } = context;
   if (settings.role !== "control-plane") return undefined;
-  let store: ConnectedEtcdClient | undefined;
-  /** After a failure the next call connects again, with the certificates that are on disk then. */
+  const store = new KeptStoreClient(() => storeAccess(files, [settings.address]));
   const withOwnStore = async (use: (own: ConnectedEtcdClient) => Promise<StepResult>): Promise<StepResult> => {
-    const used = (store ??= storeClient(storeAccess(files, [settings.address])));
     try {
-      return await use(used);
+      return await store.call(use);
     } catch (error) {
-      used.close();
-      if (store === used) store = undefined;
       // An outage of the store shows elsewhere in `keelson status`.
       if (error instanceof AppError && error.code.startsWith("store.")) return { againMs: followEveryMs };
       throw error;
@@ -57,7 +53,7 @@ export function keepSecretsEncrypted(context: AgentContext): RunningTask | undef
     problems: () => follower.problems,
     stop: async () => {
       await Promise.all([following.stop(), answering.stop()]);
-      store?.close();
+      store.close();
     },
   };
 }
@@ -80,7 +76,7 @@ class KeyFollower {
     const { files } = this.#context;
     const settings = loadSettings(files.settings);
     const { from, end } = prefixRange("/keelson/encryption/");
-    const { entries: stored } = await store.range(from, end, { keysOnly: true });
+    const { entries: stored } = await store.range(from, end, { keysOnly: true, serializable: true });
     const state = JSON.stringify([ownKeys(files, settings), stored.map(({ modRevision }) => modRevision)]);
     if (state === this.#settled) return { againMs: followEveryMs };
 

@@ -91,7 +91,9 @@ async function fetchKeys(
 
 /** Answers the requests that this machine, `name`, has not answered yet. */
 export async function answerRequests(store: TransferStore, files: MachineFiles, name: string): Promise<void> {
-  for (const entry of await entriesBelow(store, requestsPrefix)) {
+  // This is polled, and a request that the member has yet to apply is found next time.
+  const { from, end } = prefixRange(requestsPrefix);
+  for (const entry of (await store.range(from, end, { serializable: true })).entries) {
     const transferKey = transferKeyOf(textOf(files.pki("sa.key")) ?? "");
     const request = unseal(entry, transferKey);
     const answerKey = `${answersPrefix}${text(entry.key).slice(requestsPrefix.length)}/${name}/`;

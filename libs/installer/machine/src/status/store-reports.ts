@@ -13,11 +13,13 @@ const remoteTimeoutMs = 3_000;
 export async function askMember(member: OwnMember, timeoutMs = ownTimeoutMs): Promise<StoreReport> {
   try {
     return await member.call(async (channel) => {
-      const status = await channel.unary(etcdserverpb.Maintenance.Status, {}, { timeoutMs });
+      const [status, { members }, { dataFormat }] = await Promise.all([
+        channel.unary(etcdserverpb.Maintenance.Status, {}, { timeoutMs }),
+        channel.unary(etcdserverpb.Cluster.MemberList, {}, { timeoutMs }),
+        channel.unary(storepb.Replicas.Status, {}, { timeoutMs }),
+      ]);
       const { header, leader, isLearner } = status;
-      const { members } = await channel.unary(etcdserverpb.Cluster.MemberList, {}, { timeoutMs });
       const voters = members.flatMap((one) => (one.isLearner ? [] : one.name)).toSorted();
-      const { dataFormat } = await channel.unary(storepb.Replicas.Status, {}, { timeoutMs });
       const known = { voters, dataFormat };
       if (leader === 0n) return { role: "no-leader", ...known };
       if (isOfReplica(status)) return { role: "replica", ...known };

@@ -19,6 +19,32 @@ export function storeClient({ hosts, tls }: StoreAccess): ConnectedEtcdClient {
   });
 }
 
+/** A client for a task that polls. A TLS handshake would cost far more than each poll. */
+export class KeptStoreClient {
+  readonly #access: () => StoreAccess;
+  #store: ConnectedEtcdClient | undefined;
+
+  constructor(access: () => StoreAccess) {
+    this.#access = access;
+  }
+
+  /** After a failure the next call connects again, with the certificates that are on disk then. */
+  async call<T>(use: (store: ConnectedEtcdClient) => Promise<T>): Promise<T> {
+    const store = (this.#store ??= storeClient(this.#access()));
+    try {
+      return await use(store);
+    } catch (error) {
+      if (this.#store === store) this.close();
+      throw error;
+    }
+  }
+
+  close(): void {
+    this.#store?.close();
+    this.#store = undefined;
+  }
+}
+
 export async function withStoreClient<T>(
   access: StoreAccess,
   use: (store: ConnectedEtcdClient) => Promise<T>,
