@@ -70,15 +70,20 @@ export class VoterWatch {
 
   #watch(names: ReadonlyMap<string, string>, upAtMs: number): void {
     if (this.#isStopped) return;
+    const left: Probe[] = [];
     for (const [address, probe] of this.#probes) {
       if (names.has(address)) continue;
+      left.push(probe);
       probe.stopping.abort();
       this.#probes.delete(address);
     }
     for (const [address, name] of names) {
       const known = this.#probes.get(address);
-      const probe = known ?? { name, state: undefined, upAtMs, wasUnreachable: false, stopping: new AbortController() };
-      probe.name = name;
+      // A member that replaces another has no name until it has started. The outage is the other's, and goes on.
+      const replaced = name === "" && left.length === 1 ? left[0] : undefined;
+      const before = replaced ?? { name: address, state: undefined, upAtMs, wasUnreachable: false };
+      const probe = known ?? { ...before, stopping: new AbortController() };
+      if (name !== "") probe.name = name;
       this.#probes.set(address, probe);
       if (known === undefined) void this.#run(address, probe);
     }
@@ -142,7 +147,7 @@ export class VoterWatch {
     // After a move the list has the old addresses until there is a quorum, and only the own member can tell the new ones.
     const placeOf = (voter: etcdserverpb.Member): string =>
       voter.name === this.#own.name ? this.#own.address : addressOf(voter);
-    this.#watch(new Map(voters.map((voter) => [placeOf(voter), voter.name || addressOf(voter)])), upAtMs);
+    this.#watch(new Map(voters.map((voter) => [placeOf(voter), voter.name])), upAtMs);
   }
 }
 
