@@ -4,8 +4,9 @@ import { spawn, spawnSync } from "node:child_process";
 import { copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { AppError } from "@keelson/base";
-import { runCommand, temporaryDirectory } from "../../test/e2e/local-cluster.ts";
+import { type Ran, runCommand, temporaryDirectory } from "../../test/e2e/local-cluster.ts";
 import { whyNoMachine } from "../../test/e2e/offline-machine.ts";
+import { RealMachines } from "../../test/fixtures/machines/real-machines.ts";
 import type { Written } from "../../test/fixtures/machines/steady-writer.ts";
 
 const program = join(import.meta.dirname, "../../test/fixtures/machines/main.ts");
@@ -23,6 +24,7 @@ export class MachinesCluster {
 
   /** It has a folder for each machine. */
   readonly folder = this.#env.KEELSON_MACHINES;
+  readonly #machines = new RealMachines(this.folder);
 
   /** Throws AppError `chaos.tool-missing` where machines cannot be emulated. */
   static start(onStart: (stop: () => Promise<void>) => void): Promise<MachinesCluster> {
@@ -54,18 +56,14 @@ export class MachinesCluster {
   /** Undefined when it failed, or took too long. */
   async kubectl(by: string, ...words: readonly string[]): Promise<string | undefined> {
     const limit = ["timeout", "20"];
-    const command = ["run", by, ...limit, "kubectl", ...kubeconfig, "--request-timeout=15s", ...words];
-    const ran = await runCommand(process.execPath, [program, ...command], this.#env);
+    const ran = await this.#run(by, [...limit, "kubectl", ...kubeconfig, "--request-timeout=15s", ...words]);
     return ran.code === 0 ? ran.out : undefined;
   }
 
   /** The keelson command on one of them, whatever its outcome. */
-  keelson(
-    by: string,
-    ...words: readonly string[]
-  ): Promise<{ readonly code: number; readonly out: string; readonly err: string }> {
+  keelson(by: string, ...words: readonly string[]): Promise<Ran> {
     const cli = join(import.meta.dirname, "../../services/cli/src/main.ts");
-    return runCommand(process.execPath, [program, "run", by, process.execPath, cli, ...words], this.#env);
+    return this.#run(by, [process.execPath, cli, ...words]);
   }
 
   /** Whether a control plane's own API server is ready. Its Node stays Ready through a short reboot, and so tells nothing. */
@@ -96,5 +94,11 @@ export class MachinesCluster {
 
   remove(): void {
     spawnSync(process.execPath, [program, "down"], { env: { ...process.env, ...this.#env }, stdio: "ignore" });
+  }
+
+  /** Not through `program`, since a poll that starts Node.js twice would starve the machines. */
+  #run(by: string, command: readonly string[]): Promise<Ran> {
+    const [first = "", ...enter] = this.#machines.find(by).enter;
+    return runCommand(first, [...enter, ...command], this.#env);
   }
 }

@@ -118,13 +118,14 @@ async function newAddresses({ cluster, fault, heal, soon }: MachinesStage): Prom
 }
 
 /** Nothing fails. Pods come and go beside the writer, and the runner requires that no alert is sent. */
-async function calm({ cluster, timeFor, violation }: MachinesStage): Promise<void> {
+async function calm({ cluster, sleep, timeFor, violation }: MachinesStage): Promise<void> {
   await cluster.kubectl("cp-2", "create", "deployment", "load", "--image=load", "--replicas=0");
   do {
     for (const replicas of [40, 0]) {
       await cluster.kubectl("cp-2", "scale", "deployment/load", `--replicas=${replicas}`);
       if ((await cluster.kubectl("cp-3", "rollout", "status", "deployment/load")) === undefined)
         violation("load", `the Deployment did not reach ${replicas} pods`);
+      await sleep(settleMs);
     }
   } while (timeFor(0));
   await cluster.kubectl("cp-2", "delete", "deployment/load");
