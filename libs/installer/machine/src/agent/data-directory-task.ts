@@ -20,6 +20,8 @@ import { storeCall } from "../store/store-access.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
 
 const watchEveryMs = 1_000;
+/** Reading the mount table costs more than all else in a step, so only one in this many does, or one that misses a file. */
+const stepsPerMountCheck = 5;
 const recordEveryMs = 3_000;
 
 export type WatchOptions = {
@@ -57,10 +59,12 @@ export function watchDataDirectory({ files, settings, onOutdated }: WatchOptions
   // A full disk may have refused the marker.
   const hadMarker = existsSync(markerFile(files));
   let hadRuntimeDatabase = false;
+  let steps = 0;
   const findLoss = (): string | undefined => {
     const hasDatabase = hasRuntimeDatabase(files);
     const isErased = (hadMarker && !existsSync(markerFile(files))) || (hadRuntimeDatabase && !hasDatabase);
     hadRuntimeDatabase = hasDatabase;
+    if (steps++ % stepsPerMountCheck !== 0 && !isErased) return undefined;
     return unmountedDiskProblem(files)?.message ?? (isErased ? `files in ${files.layout.dataDir} are gone` : undefined);
   };
   const task = repeat("watch the data directory", () => {

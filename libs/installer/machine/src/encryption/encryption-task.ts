@@ -1,7 +1,7 @@
 // The agent's task on a control plane or a standby: it keeps the machine's keyring and recovery key up with the cluster's.
 // The control plane with the oldest entry in the store also takes the steps that encrypt an upgraded cluster, or rotate
 // its key. That choice needs no lock, and a machine that joins does not change it.
-import { AppError, nextBackoffMs } from "@keelson/base";
+import { AppError, nextBackoffMs, text } from "@keelson/base";
 import {
   advanceEncryption,
   keyringFileName,
@@ -21,7 +21,7 @@ import { isStandbyMember } from "../store/membership.ts";
 import { memberIdText, storeAccess } from "../store/store-access.ts";
 import { KeptStoreClient } from "../store/store-client.ts";
 import type { AgentContext, RunningTask } from "../task.ts";
-import { answerRequests, followKeys } from "./key-transfer.ts";
+import { answerRequests, followKeys, requestsPrefix } from "./key-transfer.ts";
 import { followEveryMs, rewriteRetryMs, waitingPauseMsMax, waitingPauseMsMin } from "./limits.ts";
 import { encryptedCluster } from "./machine-cluster.ts";
 import { ownKeys, type PublishedKeys, type PublishedState, publishKeys, readPublishedKeys } from "./published-keys.ts";
@@ -44,7 +44,7 @@ export function keepSecretsEncrypted(context: AgentContext): RunningTask | undef
   const following = repeat("keep Secrets encrypted", () => withOwnStore((own) => follower.step(own)));
   const answering = repeat("pass the encryption keys on", () =>
     withOwnStore(async (own) => {
-      await answerRequests(own, files, settings.name);
+      if (!follower.isIdle) await answerRequests(own, files, settings.name);
       return { againMs: followEveryMs };
     }),
   );
@@ -61,6 +61,8 @@ export function keepSecretsEncrypted(context: AgentContext): RunningTask | undef
 class KeyFollower {
   readonly #context: AgentContext;
   problems: readonly Problem[] = [];
+  /** Whether its last read found nothing to do and no request, so that nobody needs to look for requests. */
+  isIdle = false;
   /** The state in which nothing was left to do. While it lasts, a step costs one read. */
   #settled: string | undefined;
   /** The entries with which this agent last looked at all stored Secrets. */
@@ -78,6 +80,7 @@ class KeyFollower {
     const { from, end } = prefixRange("/keelson/encryption/");
     const { entries: stored } = await store.range(from, end, { keysOnly: true, serializable: true });
     const state = JSON.stringify([ownKeys(files, settings), stored.map(({ modRevision }) => modRevision)]);
+    this.isIdle = state === this.#settled && !stored.some(({ key }) => text(key).startsWith(requestsPrefix));
     if (state === this.#settled) return { againMs: followEveryMs };
 
     const published = await readPublishedKeys(store);

@@ -25,7 +25,7 @@ import { backupPassphraseFile, encryptionFiles } from "../pki/shared-keys.ts";
 import { answerLimitMs, requestLifeSeconds } from "./limits.ts";
 import type { PublishedKeys } from "./published-keys.ts";
 
-const requestsPrefix = "/keelson/encryption/requests/";
+export const requestsPrefix = "/keelson/encryption/requests/";
 const answersPrefix = "/keelson/encryption/answers/";
 
 /** The texts of `encryptionFiles`, by their names. */

@@ -9,7 +9,7 @@ import type { StoreAccess } from "./store-access.ts";
 const silent: Logger = { log: () => undefined, with: () => silent };
 
 /** The caller closes it. */
-export function storeClient({ hosts, tls }: StoreAccess): ConnectedEtcdClient {
+function storeClient({ hosts, tls }: StoreAccess): ConnectedEtcdClient {
   return createEtcdClient({
     rpcClient: createGrpcClient(),
     endpoints: hosts.map(clientUrl),
