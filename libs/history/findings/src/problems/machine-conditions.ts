@@ -19,6 +19,8 @@ export type MachineFacts = {
   readonly state: "ready" | "unready" | "silent" | "stopped";
   /** For how long it has been in that state, if that is known. */
   readonly lastedMs?: number | undefined;
+  /** For how long a silent kubelet had not reported before that, if no other node noticed its loss earlier. */
+  readonly unnoticedMs?: number | undefined;
   /** Whether the cluster has cut off the pods that must not run twice. */
   readonly isFenced: boolean;
   /** Undefined if it has no current report. */
@@ -80,7 +82,8 @@ function isReporting(machine: MachineFacts, context: MachinesContext): boolean {
   return machine.report !== undefined && !isSilent(machine, context);
 }
 
-function stateConditions({ name, state, lastedMs }: MachineFacts, context: MachinesContext): readonly Condition[] {
+function stateConditions(machine: MachineFacts, context: MachinesContext): readonly Condition[] {
+  const { name, state, lastedMs, unnoticedMs = 0 } = machine;
   if (state === "ready") return [];
   const common = { object: name, machines: [name], lastedMs };
   const isKubeletAlone = context.upVoters.has(name) && !context.downMachines.has(name);
@@ -90,7 +93,8 @@ function stateConditions({ name, state, lastedMs }: MachineFacts, context: Machi
     return [{ ...common, check: "NodeNotReady", message: `the node ${name} is not ready`, remedy, holdMs: hold }];
   }
   const down = { ...common, check: "MachineDown", remedy: context.remedyForMachine(name) };
-  if (state === "silent") return [{ ...down, message: machineDownMessage(name), holdMs: 0 }];
+  if (state === "silent")
+    return [{ ...down, message: machineDownMessage(name), holdMs: 0, lastedMs: (lastedMs ?? 0) + unnoticedMs }];
   return [{ ...down, message: `Keelson is stopped on the machine ${name}`, holdMs: holdMs.stoppedAgent }];
 }
 

@@ -132,6 +132,15 @@ test("a worker's report speaks only for that worker, and a lost machine's links 
   ]);
 });
 
+test("a node that no witness has missed was down before it became Unknown", () => {
+  const none = new Set<string>();
+  const context = { upVoters: none, downVoters: none, downMachines: none, remedyForMachine: () => "" };
+  const silent = { name: "w", isWorker: true, state: "silent", isFenced: false, report: undefined } as const;
+  expect(machineConditions([{ ...silent, lastedMs: 1_000, unnoticedMs: 50_000 }], context)).toMatchObject([
+    { check: "MachineDown", lastedMs: 51_000 },
+  ]);
+});
+
 /** The times are in seconds, and `machines` are separated by spaces. */
 function problem(check: string, machines: string, start: number, end?: number): LoggedProblem {
   const object = check.startsWith("Quorum") ? "" : machines;

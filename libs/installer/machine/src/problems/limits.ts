@@ -22,3 +22,5 @@ export const blackoutMsMin = 10_000;
 export const firstQuorumMs = 120_000;
 /** Other nodes have missed a node for about this long when its Node says so. */
 export const suspicionMs = 3_000;
+/** The controller manager's default. Without witnesses, a node has been silent for this long when it becomes Unknown. */
+export const nodeMonitorGraceMs = 50_000;

@@ -4,7 +4,7 @@ import type { MachineFacts } from "@keelson/findings/problems";
 import { readyCondition } from "../api/nodes.ts";
 import { clusterStatusOf } from "../status/cluster-status.ts";
 import { reportAnnotation, stoppedReport } from "../status/machine-report.ts";
-import { suspicionMs } from "./limits.ts";
+import { nodeMonitorGraceMs, suspicionMs } from "./limits.ts";
 
 const keptConditions: ReadonlySet<string | undefined> = new Set(["Ready", "Unreachable"]);
 
@@ -31,6 +31,7 @@ export function machineFactsOf(nodes: readonly Node[], nowMs: number): readonly 
       isWorker: role === "worker",
       state: node === undefined ? "ready" : stateOf(node),
       lastedMs: node && lastedMsOf(node, nowMs),
+      unnoticedMs: node !== undefined && unreachableConditionOf(node) === undefined ? nodeMonitorGraceMs : 0,
       isFenced: node !== undefined && fenceOf(node)?.phase === "fenced",
       report: report === "current" ? { notReady, problems } : undefined,
     };

@@ -14,6 +14,7 @@ import {
 import { hasQuorum, type MachineFacts, type Observation, type ProblemLog } from "@keelson/findings/problems";
 import { apiAt, installerKubeconfig } from "../api/api-access.ts";
 import { hostOf } from "../api/server-addresses.ts";
+import { loadKnownPeers } from "../data-directory/known-peers.ts";
 import { kubeconfigAt } from "../kubeconfig-cache.ts";
 import { ownAddress } from "../listeners.ts";
 import type { Problem } from "../problem.ts";
@@ -46,13 +47,13 @@ class TrackerTask implements RunningTask {
   #settings: { readonly sealed: string; readonly opened: NotificationSettings } | undefined;
 
   constructor(context: AgentContext) {
-    const { files, settings, apiServers } = context;
+    const { files, settings } = context;
     // With this copy, a machine that starts without a quorum can still send notifications.
     const settingsFile = files.layout.data("notifications.sealed");
     this.#context = context;
     this.#sealedSettings = tryReadText(settingsFile) ?? "";
     this.#silentMs = sinceLastWrite(join(files.layout.data("store"), "wal"));
-    const guess = { own: settings, others: apiServers().map(hostOf), downMs: this.#silentMs ?? 0 };
+    const guess = { own: settings, others: rememberedMembers(context), downMs: this.#silentMs ?? 0 };
     this.#voters = new VoterWatch(files, guess);
     this.#sharing = new StoreSharing({
       files,
@@ -160,6 +161,13 @@ class TrackerTask implements RunningTask {
         name < settings.name && controlPlanes.has(address) && state !== "unreachable" && state !== "stalled",
     );
   }
+}
+
+/** Names by address. A machine that has not recorded the members yet knows only the addresses of the API servers. */
+function rememberedMembers({ files, settings, apiServers }: AgentContext): ReadonlyMap<string, string> {
+  const members = Object.entries(loadKnownPeers(files, settings)?.members ?? {});
+  if (members.length === 0) return new Map(apiServers().map((server) => [hostOf(server), hostOf(server)]));
+  return new Map(members.map(([name, url]) => [URL.parse(url)?.hostname ?? "", name]));
 }
 
 /** A running cluster renews its Leases every few seconds, so this says when it stopped. Undefined without a WAL. */

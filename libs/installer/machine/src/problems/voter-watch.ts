@@ -20,8 +20,8 @@ type OwnMachine = Pick<Voter, "name" | "address">;
 /** Where a watch begins. */
 export type FirstGuess = {
   readonly own: OwnMachine;
-  /** These addresses and its own stand for the voters until a member has listed them. */
-  readonly others: readonly string[];
+  /** Names by address. They and the own machine stand for the voters until a member has listed them. */
+  readonly others: ReadonlyMap<string, string>;
   /** For how long none of them has been seen up. */
   readonly downMs: number;
 };
@@ -49,7 +49,7 @@ export class VoterWatch {
   constructor(files: MachineFiles, { own, others, downMs }: FirstGuess) {
     this.#files = files;
     this.#own = own;
-    const guessed = new Map(others.map((address) => [address, address])).set(own.address, own.name);
+    const guessed = new Map([...others].filter(([, name]) => name !== own.name)).set(own.address, own.name);
     this.#watch(guessed, performance.now() - downMs);
   }
 

@@ -18,6 +18,8 @@ import { encodeReport, notReadyOf, reportAnnotation, stoppedReport } from "./mac
 import { askMember, ReportRelay } from "./store-reports.ts";
 
 const checkEveryMs = 2_000;
+/** While this machine cannot reach a node, since only its report can tell when that has ended. */
+const recheckEveryMs = 500;
 /** Warnings are costly to collect, and the Node may have been deleted and registered again. */
 const resyncEveryMs = 30_000;
 const apiTimeoutMs = 5_000;
@@ -76,7 +78,8 @@ export function publishMachineReport(context: AgentContext): RunningTask {
         () => undefined,
         (error: unknown) => (isOutage(error) ? undefined : `cannot publish this machine's report: ${messageOf(error)}`),
       );
-      await sleep(checkEveryMs, undefined, { signal }).catch(() => undefined);
+      const missesNode = problems().some(({ nodes }) => nodes !== undefined);
+      await sleep(missesNode ? recheckEveryMs : checkEveryMs, undefined, { signal }).catch(() => undefined);
     }
     member?.close();
     relay?.close();
