@@ -3,10 +3,12 @@
 import { spawn, spawnSync } from "node:child_process";
 import { copyFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "@keelson/base";
 import { type Ran, runCommand, temporaryDirectory } from "../../test/e2e/local-cluster.ts";
 import { whyNoMachine } from "../../test/e2e/offline-machine.ts";
-import { RealMachines } from "../../test/fixtures/machines/real-machines.ts";
+import { outputOf } from "../../test/fixtures/machines/lab.ts";
+import { labId, RealMachines } from "../../test/fixtures/machines/real-machines.ts";
 import type { Written } from "../../test/fixtures/machines/steady-writer.ts";
 
 const program = join(import.meta.dirname, "../../test/fixtures/machines/main.ts");
@@ -15,6 +17,10 @@ const kubeconfig = ["--kubeconfig", "/etc/kubernetes/admin.conf"];
 
 /** Time for the machines to finish starting. They share the CPUs, so a starting one slows the others. */
 export const settleMs = 10_000;
+/** No program is started for this long after a fault, because it would take the CPUs from the failover that is timed. */
+const failoverMs = 3_000;
+/** Killed processes close their connections within this, as they do in `npm run machines -- cut`. */
+const dyingMs = 100;
 
 export type Writing = { readonly stop: () => Promise<Written> };
 
@@ -51,6 +57,21 @@ export class MachinesCluster {
     const ran = await runCommand(process.execPath, [program, ...words], this.#env);
     if (ran.code === 0) return ran.out;
     throw new Error(`${words.join(" ")}: ${ran.err}${ran.out}`);
+  }
+
+  /** Cuts the machine's power at once, and returns after `failoverMs`. With `lose`, its disk is gone too. */
+  async cut(name: string, action: "cut" | "lose" = "cut"): Promise<void> {
+    this.#machines.signal(name, "SIGKILL");
+    await sleep(dyingMs);
+    await this.cable(name, "down");
+    await sleep(failoverMs);
+    await this.act(action, name);
+  }
+
+  /** Pulls the machine's network cable, or puts it back. */
+  async cable(name: string, state: "up" | "down"): Promise<void> {
+    const words = ["-n", `keelson-${labId(this.folder)}`, "link", "set", this.#machines.find(name).link, state];
+    outputOf(await runCommand("ip", words), words);
   }
 
   /** Undefined when it failed, or took too long. */

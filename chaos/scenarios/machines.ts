@@ -4,20 +4,16 @@ import type { MachinesScenario, MachinesStage } from "../contract.ts";
 
 const gap = "longest time without an acknowledged write";
 const untilAll = "until every machine is a ready node";
-/** No program is started for this long after a fault, because it would take the CPUs from the failover that is timed. */
-const failoverMs = 3_000;
 
-async function lostForGood({ cluster, fault, heal, sleep }: MachinesStage): Promise<void> {
-  await fault("cp-1 burns down", () => cluster.act("lose", "cp-1"));
-  await sleep(failoverMs);
+async function lostForGood({ cluster, fault, heal }: MachinesStage): Promise<void> {
+  await fault("cp-1 burns down", () => cluster.cut("cp-1", "lose"));
   await heal("another machine takes its name and place", () => cluster.act("join", "cp-1", "cp-2"));
 }
 
 async function eachReplaced({ cluster, fault, heal, sleep, soon }: MachinesStage): Promise<void> {
   const names = ["cp-1", "cp-2", "cp-3"];
   for (const [i, name] of names.entries()) {
-    await fault(`${name} burns down`, () => cluster.act("lose", name));
-    await sleep(failoverMs);
+    await fault(`${name} burns down`, () => cluster.cut(name, "lose"));
     if ((await cluster.kubectl("worker-1", "get", "nodes")) === undefined)
       await soon("kubectl answers", async () => (await cluster.kubectl("worker-1", "get", "nodes")) !== undefined);
     await heal(`another machine is ${name}`, () => cluster.act("join", name, names[(i + 1) % names.length] as string));
@@ -28,8 +24,7 @@ async function eachReplaced({ cluster, fault, heal, sleep, soon }: MachinesStage
 
 async function cutAndBoot({ cluster, fault, heal, sleep, soon }: MachinesStage): Promise<void> {
   for (const name of ["cp-1", "cp-3"]) {
-    await fault(`power cut of ${name}`, () => cluster.act("cut", name));
-    await sleep(failoverMs);
+    await fault(`power cut of ${name}`, () => cluster.cut(name));
     await heal(`${name} boots`, () => cluster.act("boot", name));
     await sleep(10_000);
     await soon(`${name} serves the API`, () => cluster.servesApi(name));
@@ -38,9 +33,9 @@ async function cutAndBoot({ cluster, fault, heal, sleep, soon }: MachinesStage):
 }
 
 async function unplugged({ cluster, fault, heal, sleep }: MachinesStage): Promise<void> {
-  await fault("the network of cp-1 is gone", () => cluster.act("unplug", "cp-1"));
+  await fault("the network of cp-1 is gone", () => cluster.cable("cp-1", "down"));
   await sleep(20_000);
-  await heal("it is back", () => cluster.act("plug", "cp-1"));
+  await heal("it is back", () => cluster.cable("cp-1", "up"));
 }
 
 /**
@@ -49,7 +44,7 @@ async function unplugged({ cluster, fault, heal, sleep }: MachinesStage): Promis
  */
 async function quorumLost({ cluster, fault, heal, soon, violation }: MachinesStage): Promise<void> {
   await cluster.kubectl("cp-1", "create", "configmap", "before");
-  await fault("cp-2 and cp-3 burn down", () => Promise.all(["cp-2", "cp-3"].map((name) => cluster.act("lose", name))));
+  await fault("cp-2 and cp-3 burn down", () => Promise.all(["cp-2", "cp-3"].map((name) => cluster.cut(name, "lose"))));
   if ((await cluster.kubectl("cp-1", "create", "configmap", "meanwhile")) !== undefined)
     violation("majority", "a write was acknowledged without a quorum");
   await heal("cp-1 goes on alone", async () => {
@@ -65,7 +60,7 @@ async function quorumLost({ cluster, fault, heal, soon, violation }: MachinesSta
 
 /** More is written meanwhile than the others keep in their logs, so it needs a snapshot. */
 async function awayForLong({ cluster, fault, heal, sleep }: MachinesStage): Promise<void> {
-  await fault("cp-3 is switched off", () => cluster.act("cut", "cp-3"));
+  await fault("cp-3 is switched off", () => cluster.cut("cp-3"));
   await sleep(30_000);
   const status = await cluster.keelson("cp-2", "etcdctl", "endpoint", "status", "-w", "json");
   const revision = /"revision":(\d+)/.exec(status.out)?.[1] ?? "1";
@@ -75,8 +70,7 @@ async function awayForLong({ cluster, fault, heal, sleep }: MachinesStage): Prom
 
 async function wrongClocks({ cluster, fault, heal, sleep, soon }: MachinesStage): Promise<void> {
   const boot = async (name: string, ...clock: readonly string[]): Promise<void> => {
-    await cluster.act("cut", name);
-    await sleep(failoverMs);
+    await cluster.cut(name);
     await cluster.act("boot", name, ...clock);
   };
   /** Before the next one goes: two of three are needed. */
@@ -107,7 +101,7 @@ let place = 30;
 async function newAddresses({ cluster, fault, heal, soon }: MachinesStage): Promise<void> {
   const names = ["cp-1", "cp-2", "cp-3", "worker-1"];
   await cluster.kubectl("cp-1", "create", "configmap", "before");
-  await fault("power cut of everything", () => Promise.all(names.map((name) => cluster.act("cut", name))));
+  await fault("power cut of everything", () => Promise.all(names.map((name) => cluster.cut(name))));
   await heal("everything boots, each with another address", async () => {
     for (const name of names) await cluster.act("move", name, String(place++));
   });
