@@ -57,7 +57,11 @@ export const nightlyParts: readonly NightlyPart[] = [
       ...testFiles("e2e-history", 43, "the change feed, undo, plan, the dashboard, and the search for leaked Secrets"),
       commands: () => [["test/run.ts"], ["deploy/bootstrap/run.cjs", "e2e", "secret-marker"]],
     },
-    testFiles("e2e-commands", 25, "the packages, the manual, local clusters, test clusters and keelson chaos"),
+    testFiles(
+      "e2e-commands",
+      35,
+      "the packages, the manual and its tour, local clusters, test clusters and keelson chaos",
+    ),
   ]),
   ...tier("machines", [
     testFiles("machines-upgrades", 40, "several machines: upgrades, reboots, new settings and a new CA"),
