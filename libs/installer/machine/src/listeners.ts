@@ -157,7 +157,7 @@ export const listeners: readonly Listener[] = [
   {
     ...everyMachine,
     port: ports.rollout,
-    purpose: "orders of `upgrade --all`, `reconfigure --all` and drills; files that flags name",
+    purpose: "requests of `upgrade --all`, `reconfigure --all`, `reboot --all` and drills; files that flags name",
     binds: ["advertised"],
     from: "control planes",
     isOptional: true,

@@ -20,6 +20,7 @@ const flags = {
 const afterwards = `Next steps:
   - Replace every kubeconfig that was copied or created before, and take a new backup.
   - Restart pods that use the API: until then they also trust the old CA.
+  - After a leak, also run keelson encryption rotate, and give backups a new passphrase: they hold the new keys.
   - After a leak, review RBAC bindings, join tokens, Secrets and workloads for what an intruder may have left.
 `;
 
