@@ -15,6 +15,8 @@ export class ChangeLayer {
   readonly #order = new KeyOrder(this.#keys);
   /** By key number; undefined if the key's only change was undone. */
   readonly #values: (Uint8Array | undefined)[] = [];
+  /** By key number: the checksum of the row that lower layers have, if `set` was told. */
+  readonly #checksumsBelow: (number | undefined)[] = [];
   /** For undo: the number of keys before the current write, and the values that it replaced. */
   #kept = 0;
   readonly #replaced: { readonly number: number; readonly value: Uint8Array | undefined }[] = [];
@@ -33,11 +35,12 @@ export class ChangeLayer {
     return (number < 0 ? undefined : this.#values[number]) ?? (this.cleared ? deleted : undefined);
   }
 
-  /** Returns what the layer had for the key. */
-  set(key: Uint8Array, value: Uint8Array): Uint8Array | undefined {
-    const number = this.#keys.add(key, hashOf(key));
+  /** Returns what the layer had for the key. `checksumBelow` is that of the lower layers' row, or 0 if they have none. */
+  set(key: Uint8Array, value: Uint8Array, hash = hashOf(key), checksumBelow?: number): Uint8Array | undefined {
+    const number = this.#keys.add(key, hash);
     if (number === this.#values.length) {
       this.#values.push(value);
+      this.#checksumsBelow.push(checksumBelow);
       return undefined;
     }
     const before = this.#values[number];
@@ -55,6 +58,20 @@ export class ChangeLayer {
     this.#values.fill(undefined, this.#kept);
     for (const { number, value } of this.#replaced.toReversed()) this.#values[number] = value;
     this.keep();
+  }
+
+  /** Visits all changes, in steps of `rows`, and leaves them sorted. The layer must not change meanwhile. */
+  *visitInSteps(
+    rows: number,
+    visit: (key: Uint8Array, value: Uint8Array, checksumBelow: number | undefined) => void,
+  ): Generator<void, void> {
+    for (let number = 0; number < this.#values.length; number++) {
+      const value = this.#values[number];
+      if (value !== undefined) visit(this.#keys.key(number), value, this.#checksumsBelow[number]);
+      if ((number + 1) % rows !== 0) continue;
+      this.#order.sortIn(number + 1);
+      yield;
+    }
   }
 
   /** The changes of from <= key < to, in order. */

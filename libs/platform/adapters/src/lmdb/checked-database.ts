@@ -8,11 +8,11 @@
 //      from a damaged page.
 //   3. From then on, a page that is read from the file must have the checksum that it had in that check.
 import { join } from "node:path";
-import { setImmediate } from "node:timers/promises";
 import { equalBytes, text, utf8 } from "@keelson/base";
 import type { DamageListener } from "@keelson/ports";
 import { databaseBytes, openRoot, openTree, pageBytesOf, type Root, type Tree } from "./environment.ts";
-import { checkedPagesPerStep } from "./limits.ts";
+import { inSteps } from "./in-steps.ts";
+import { scrubbedPagesPerStep } from "./limits.ts";
 import { isFreeListSound } from "./pages/free-list.ts";
 import { type MetaRecord, readMetaRecord } from "./pages/meta-records.ts";
 import { readTreeRecord } from "./pages/page.ts";
@@ -124,7 +124,7 @@ export class CheckedDatabase {
     for (const page of this.#checker.pages.values().take(this.#checker.pages.size)) {
       this.#file.read(page, page.length === buffer.length ? buffer : new Uint8Array(page.length));
       pagesInStep += page.pageCount;
-      if (pagesInStep < checkedPagesPerStep) continue;
+      if (pagesInStep < scrubbedPagesPerStep) continue;
       pagesInStep = 0;
       yield;
     }
@@ -185,14 +185,6 @@ export class CheckedDatabase {
     for (const { root } of [before.main, before.free, ...before.tables.values()])
       if (root !== undefined) this.#checker.forgetReplaced(root);
     before.release();
-  }
-}
-
-/** Lets the event loop run between the steps. */
-export async function inSteps<Result>(steps: Generator<void, Result>): Promise<Result> {
-  for (let step = steps.next(); ; step = steps.next()) {
-    if (step.done === true) return step.value;
-    await setImmediate();
   }
 }
 

@@ -6,6 +6,7 @@ import {
   commitChangesMax,
   commitDelayMs,
   commitFileBytesMax,
+  commitJitter,
   commitRowsMax,
 } from "./limits.ts";
 import type { OpenChanges } from "./lmdb-table.ts";
@@ -34,7 +35,7 @@ export class CommitSchedule {
       this.#timer = undefined;
       this.#begin();
     } else {
-      if (this.#timer === undefined) this.after(commitDelayMs);
+      if (this.#timer === undefined) this.after(commitDelayMs * (1 - commitJitter * Math.random()));
       if (count >= burstChangesMin) this.#calmTimer ??= this.#whenCalm(count);
     }
   }

@@ -15,7 +15,7 @@ export class KeyOrder {
 
   /** The numbers of from <= key < to. Keys that are added meanwhile may or may not be among them. */
   *range(from: Uint8Array, to: Uint8Array | undefined, reverse: boolean): Generator<number, void> {
-    this.#sortIn();
+    this.sortIn();
     const step = reverse ? -1 : 1;
     let low = this.#rank(from);
     let high = this.#rank(to);
@@ -37,12 +37,12 @@ export class KeyOrder {
     return this.#countBelow(this.#count, (number) => this.#keys.compareWith(number, key));
   }
 
-  /** Merges the new keys in from the back, so that no number moves twice. */
-  #sortIn(): void {
+  /** Merges the new keys with numbers below `end` in, from the back, so that no number moves twice. */
+  sortIn(end = this.#keys.size): void {
     const keys = this.#keys;
-    if (this.#count === keys.size) return;
+    if (this.#count >= end) return;
     const added: number[] = [];
-    for (let number = this.#count; number < keys.size; number++) added.push(number);
+    for (let number = this.#count; number < end; number++) added.push(number);
     added.sort((a, b) => keys.compare(a, b));
     if (keys.size > this.#sorted.length) {
       const larger = new Int32Array(2 * keys.size);
@@ -51,12 +51,14 @@ export class KeyOrder {
     }
     for (let i = added.length - 1, unmoved = this.#count; i >= 0; i--) {
       const number = added[i] as number;
-      const at = this.#countBelow(unmoved, (other) => keys.compare(other, number));
+      // A snapshot's rows, and those of a log, come in ascending order.
+      const isLast = unmoved === 0 || keys.compare(this.#sorted[unmoved - 1] as number, number) < 0;
+      const at = isLast ? unmoved : this.#countBelow(unmoved, (other) => keys.compare(other, number));
       if (at < unmoved) this.#sorted.copyWithin(at + i + 1, at, unmoved);
       this.#sorted[at + i] = number;
       unmoved = at;
     }
-    this.#count = keys.size;
+    this.#count = end;
   }
 
   /** Counts those of the first `end` sorted numbers for which `compare` is negative. */

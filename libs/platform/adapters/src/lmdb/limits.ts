@@ -8,9 +8,11 @@ export const keyBytesMax = 1900;
  * cost less than many small ones. Changes lost in a crash are replayed from the Raft log.
  */
 export const commitDelayMs = 3_000;
+/** Each delay is shortened by a random share up to this, so that the members of a store do not commit at the same moment. */
+export const commitJitter = 0.1;
 
 /** Rows that trigger an immediate commit. Each may dirty a page, which lmdb holds in memory until the commit ends. */
-export const commitRowsMax = 5_000;
+export const commitRowsMax = 10_000;
 /** Changes, counting repeated ones to a row, that trigger a commit; this bounds the replay after a restart. */
 export const commitChangesMax = 30_000;
 /** After a burst of this many changes, a short pause triggers a commit, so that a restart has less to replay. */
@@ -51,8 +53,13 @@ export const treeDepthMax = 32;
 
 /** The checked pages that are kept in memory. Reading another takes a system call and a CRC. */
 export const pageCacheBytes = 8 * 1024 * 1024;
-/** One step of a check or a scrub, between which the event loop runs. */
-export const checkedPagesPerStep = 256;
+/** One step of a scrub, between which the event loop runs. */
+export const scrubbedPagesPerStep = 256;
+/** One step of the work before and after a commit, and the bounds of a slice of such steps (in-steps.ts). */
+export const checkedPagesPerStep = 16;
+export const summedRowsPerStep = 256;
+export const sliceMsMin = 0.5;
+export const sliceMsMax = 50;
 /** Before the first check, the file is read in order, in pieces of this size. */
 export const readAheadBytes = 1024 * 1024;
 
@@ -94,6 +101,8 @@ export const commitFileBytesMax = 64 * 1024 * 1024;
 /** The buffers that are kept for files which wait to be written. */
 export const fileBufferBytes = 4 * 1024 * 1024;
 export const fileBuffersMax = 2;
+/** More are kept while the disk is behind. */
+export const busyFileBuffersMax = 6;
 
 /** Beyond this many mapped files the oldest mapping ends. Linux allows a process 65,530 by default. */
 export const mappedFilesMax = 30_000;

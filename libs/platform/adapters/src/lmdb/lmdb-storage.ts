@@ -17,12 +17,13 @@ import {
   type TablesSnapshot,
 } from "@keelson/ports";
 import { diskSpace } from "../node/free-space.ts";
-import { CheckedDatabase, inSteps } from "./checked-database.ts";
+import { CheckedDatabase } from "./checked-database.ts";
 import { hasChecksumMark, setChecksumMark } from "./checksum-mark.ts";
 import { CommitSchedule } from "./commit-schedule.ts";
 import { abandonCompactCopy, installCompactCopy, removeCompactCopy, writeCompactCopy } from "./compact-copy.ts";
 import { databaseBytes, pageBytesOf, reasonOf, type Root } from "./environment.ts";
 import { FileReserve } from "./file-reserve.ts";
+import { inSteps } from "./in-steps.ts";
 import {
   backlogBytesMax,
   commitRoomShare,
@@ -380,7 +381,8 @@ class LmdbStorage implements OrderedStorage {
     const defragmentation = this.#defragmentation;
     this.#defragmentation = undefined;
     try {
-      const sumChange = this.#tables.values().reduce((sum, table) => sum + table.sumChange(), 0);
+      let sumChange = 0;
+      for (const table of this.#tables.values()) sumChange += await inSteps(table.sumChange());
       await this.#database.commit(sumChange, () => {
         for (const table of this.#tables.values()) table.enqueue();
       });

@@ -7,7 +7,7 @@ import { type Change, ChangeLayer, deleted } from "./change-layer.ts";
 import type { CheckedDatabase } from "./checked-database.ts";
 import { openTree, type Tree } from "./environment.ts";
 import { hashOf } from "./key-numbers.ts";
-import { denseValueBytesMin, keyBytesMax } from "./limits.ts";
+import { denseValueBytesMin, keyBytesMax, summedRowsPerStep } from "./limits.ts";
 import { mergeChanges, presentEntries } from "./merged-range.ts";
 import { checksumOfRow } from "./pages/row-checksum.ts";
 import type { StoredTree } from "./pages/stored-tree.ts";
@@ -24,6 +24,8 @@ export interface OpenChanges {
   denseBytes: number;
 }
 
+type Read = { readonly key: Uint8Array; readonly hash: number; readonly value: Uint8Array | undefined };
+
 export class LmdbTable implements OrderedTable {
   readonly #name: string;
   #writer: Tree;
@@ -36,8 +38,8 @@ export class LmdbTable implements OrderedTable {
   #found: ChangeLayer | undefined;
   #sealed: ChangeLayer | undefined;
   #committed: ChangeLayer | undefined;
-  /** The last value read from lmdb in a write, cached because a transaction compares a key and then puts it. */
-  #read: { readonly key: Uint8Array; readonly hash: number; readonly value: Uint8Array | undefined } | undefined;
+  /** The last value that a write has read from below the open layer. A put reads its key first, and a compare before that. */
+  #read: Read | undefined;
 
   constructor(name: string, database: CheckedDatabase, changes: OpenChanges) {
     this.#name = name;
@@ -49,12 +51,10 @@ export class LmdbTable implements OrderedTable {
   get(key: Uint8Array): Uint8Array | undefined {
     if (key.length === 0 || key.length > keyBytesMax) return undefined;
     const hash = hashOf(key);
-    const value = this.#changed(key, hash);
+    const value = this.#open.get(key, hash);
     if (value !== undefined) return value === deleted ? undefined : value;
-    if (!this.#changes.writing) return this.#stored.get(key);
-    if (this.#read?.hash !== hash || !equalBytes(this.#read.key, key))
-      this.#read = { key, hash, value: this.#stored.get(key) };
-    return this.#read.value;
+    if (!this.#changes.writing) return this.#below(key, hash);
+    return (this.#lastRead(key, hash) ?? (this.#read = { key, hash, value: this.#below(key, hash) })).value;
   }
 
   range(from: Uint8Array, to: Uint8Array | undefined, options: RangeOptions = {}): Iterable<TableEntry> {
@@ -106,7 +106,10 @@ export class LmdbTable implements OrderedTable {
   put(key: Uint8Array, value: Uint8Array): void {
     assert(key.length > 0 && key.length <= keyBytesMax, "a key has 1 to 1,900 bytes", { length: key.length });
     this.#beginChange();
-    const before = this.#open.set(key, value);
+    const hash = hashOf(key);
+    const read = this.#lastRead(key, hash);
+    const checksumBelow = read && (read.value === undefined ? 0 : checksumOfRow(this.#stored.seed, key, read.value));
+    const before = this.#open.set(key, value, hash, checksumBelow);
     if (before === undefined) this.#changes.rows++;
     this.#changes.bytes += before === undefined ? key.length + value.length : value.length - before.length;
     this.#changes.denseBytes += denseBytesOf(value) - denseBytesOf(before ?? empty);
@@ -153,16 +156,19 @@ export class LmdbTable implements OrderedTable {
     this.#open = joined;
   }
 
-  /** What the sealed changes add to the sum of the rows' checksums. */
-  sumChange(): number {
+  /** What the sealed changes add to the sum of the rows' checksums. It also sorts them for `enqueue`. */
+  *sumChange(): Generator<void, number> {
     const sealed = this.#sealed;
     if (sealed === undefined) return 0;
     const stored = this.#stored;
     let change = sealed.cleared ? -stored.rowSum : 0;
-    for (const [key, value] of sealed.range(empty, undefined, false)) {
-      const added = value === deleted ? 0 : checksumOfRow(stored.seed, key, value);
-      change = (change + added - (sealed.cleared ? 0 : stored.checksumOf(key))) | 0;
-    }
+    const [last] = stored.rows({ reverse: true }, { keysOnly: true });
+    const lastKey = last?.[0] ?? empty;
+    yield* sealed.visitInSteps(summedRowsPerStep, (key, value, checksumBelow) => {
+      if (value !== deleted) change = (change + checksumOfRow(stored.seed, key, value)) | 0;
+      if (sealed.cleared) return;
+      change = (change - (checksumBelow ?? (compareBytes(key, lastKey) > 0 ? 0 : stored.checksumOf(key)))) | 0;
+    });
     return change;
   }
 
@@ -193,9 +199,15 @@ export class LmdbTable implements OrderedTable {
     this.#stored = database.tree(this.#name);
   }
 
-  /** What the layers have for the key. */
-  #changed(key: Uint8Array, hash: number): Uint8Array | undefined {
-    return this.#open.get(key, hash) ?? (this.#sealed ?? this.#committed)?.get(key, hash);
+  /** The key's value without the open layer. That is what the tree will have when the open layer is committed. */
+  #below(key: Uint8Array, hash: number): Uint8Array | undefined {
+    const value = (this.#sealed ?? this.#committed)?.get(key, hash) ?? this.#stored.get(key);
+    return value === deleted ? undefined : value;
+  }
+
+  #lastRead(key: Uint8Array, hash: number): Read | undefined {
+    const read = this.#read;
+    return read?.hash === hash && equalBytes(read.key, key) ? read : undefined;
   }
 
   /** True when the layers hide all of lmdb's rows. */
