@@ -10,6 +10,8 @@ export interface RpcMethod<Request, Response> {
   readonly requestStream: boolean;
   readonly responseStream: boolean;
   encodeRequest(message: Init<Request>): Uint8Array;
+  /** An encoding in two parts. A stream may use it to send a large last field without copying it. */
+  encodeRequestParts?(message: Init<Request>): readonly [front: Uint8Array, tail: Uint8Array];
   decodeRequest(bytes: Uint8Array): Request;
   encodeResponse(message: Init<Response>): Uint8Array;
   decodeResponse(bytes: Uint8Array): Response;

@@ -5,7 +5,7 @@
 // Members of different releases compare this hash, and one that differs is repaired. So what it covers must never change.
 // Client sessions and the lineage are left out, because a rollback or a restore makes them differ between sound members.
 import { crc32c, emptyBytes, equalBytes, utf8 } from "@keelson/base";
-import { type MvccStore, scanPages, type Steps } from "@keelson/mvcc";
+import { type MvccStore, scanPages, type Steps, wholeLengthOf } from "@keelson/mvcc";
 import { erasuresResource } from "@keelson/wire";
 import type { LeaseInfo } from "./contract.ts";
 import { allKeys } from "./key-range.ts";
@@ -59,13 +59,20 @@ export class ContentMark {
       if ((i + 1) % store.log.stepSize.rows === 0) yield;
     }
     const pages = scanPages(store.viewAt(this.#revision), allKeys, { readsValues: true });
+    // A new buffer for each value would cause a full garbage collection every 20 MB.
+    let buffer: Uint8Array = emptyBytes;
     while (this.#isReadable) {
       const page = pages.next();
       if (page.done === true) {
         this.result = hash;
         return;
       }
-      for (const stored of page.value) hash = crc32c(store.log.whole(stored), hash);
+      for (const stored of page.value) {
+        const length = wholeLengthOf(stored);
+        if (length > buffer.length) buffer = new Uint8Array(2 * length);
+        store.log.values.writeWhole(stored, buffer, 0);
+        hash = crc32c(buffer, hash, 0, length);
+      }
       yield;
     }
   }

@@ -1,9 +1,9 @@
 // The sending end of a Raft snapshot that outlives its connection. The sender keeps the bytes that the receiver has not
 // acknowledged. After a cut it connects again, learns how many bytes the receiver has, and continues there. The other
 // end is incoming-transfers.ts.
-import { AppError, type Init, must } from "@keelson/base";
-import { type RpcChannel, RpcError, rpcStatus, type RpcStream, type Scope } from "@keelson/ports";
-import { raftpb } from "@keelson/wire";
+import { AppError, concatBytes, emptyBytes, type Init, must } from "@keelson/base";
+import { type RpcChannel, RpcError, type RpcMethod, rpcStatus, type RpcStream, type Scope } from "@keelson/ports";
+import { ByteWriter, raftpb } from "@keelson/wire";
 import {
   snapshotMessageBytes,
   snapshotSendStallMs,
@@ -31,6 +31,20 @@ type Call = {
   /** The receiver has said where to continue. */
   isAccepted: boolean;
   isOver: boolean;
+};
+
+/** The tag of TransferPart.chunk. */
+const chunkTag = 0x2a;
+
+/** With a second copy of each chunk, collections would be so frequent that the unacknowledged ones reach the old generation. */
+const transferWithoutCopies: RpcMethod<raftpb.TransferPart, raftpb.TransferAck> = {
+  ...raftpb.Transport.Transfer,
+  encodeRequestParts: ({ chunk = emptyBytes, ...fields }) => {
+    const chunkHead = new ByteWriter();
+    chunkHead.uint32(chunkTag);
+    chunkHead.uint32(chunk.length);
+    return [concatBytes([raftpb.TransferPart.encode(fields), chunkHead.finish()]), chunk];
+  },
 };
 
 export class OutgoingTransfer {
@@ -97,7 +111,7 @@ export class OutgoingTransfer {
   async #sendOn(channel: RpcChannel): Promise<void> {
     const { head, sequence, scope } = this.#options;
     if (scope.stopped) throw new AppError("raft.stopped", "the member has stopped");
-    const call: Call = { stream: channel.stream(raftpb.Transport.Transfer), isAccepted: false, isOver: false };
+    const call: Call = { stream: channel.stream(transferWithoutCopies), isAccepted: false, isOver: false };
     this.#call = call;
     call.stream.send({ head, sequence, resumes: this.#hasBegun });
     const confirmed = this.#readAcks(call).finally(() => {

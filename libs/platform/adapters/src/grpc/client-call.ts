@@ -1,7 +1,7 @@
 // The client side of one gRPC call on an HTTP/2 stream: sends request messages, receives response messages and one
 // status. Messages are buffered while it waits for a connection. A call that the server provably did not process
 // (REFUSED_STREAM, or above the last stream id of a GOAWAY) is retried once. Created by rpc-client.ts.
-import type { Init } from "@keelson/base";
+import { concatBytes, type Init } from "@keelson/base";
 import { errorCode, type HeaderList, type MessageHead, type Stream } from "@keelson/http2";
 import { RpcError, type RpcMethod, rpcStatus, type RpcStatusCode, type RpcStream, timerMsMax } from "@keelson/ports";
 import type { CallLink, LinkCall } from "./client-link.ts";
@@ -74,6 +74,16 @@ export class ClientCall implements LinkCall {
     }
     this.#kept = [];
     stream.data(writeMessageHead(scratchHead, message.length), message);
+    return stream.queuedBytes < streamBufferBytesMax;
+  }
+
+  /** `send` for a message in two parts, of which only the first is copied. */
+  sendParts(front: Uint8Array, tail: Uint8Array): boolean {
+    const stream = this.#stream;
+    if (stream === undefined || this.#over || this.#requestsEnded) return this.send(concatBytes([front, tail]));
+    this.#sent++;
+    this.#kept = [];
+    stream.data(concatBytes([writeMessageHead(scratchHead, front.length + tail.length), front]), tail);
     return stream.queuedBytes < streamBufferBytesMax;
   }
 
@@ -231,7 +241,11 @@ export function openStream<Request, Response>(
     onStatus: (error) => inbox.finish(error),
   });
   return {
-    send: (message: Init<Request>) => (call.over ? true : call.send(method.encodeRequest(message))),
+    send: (message: Init<Request>) => {
+      if (call.over) return true;
+      const parts = method.encodeRequestParts?.(message);
+      return parts === undefined ? call.send(method.encodeRequest(message)) : call.sendParts(...parts);
+    },
     drained: () => call.drained(),
     end: () => call.endRequests(),
     responses: inbox,

@@ -12,7 +12,7 @@ import { syncDirectory } from "../node/directories.ts";
 import { isOutOfSpace } from "../node/free-space.ts";
 import { mapFile } from "../node/map-file.ts";
 import { DirectoryFile, type Mappings } from "./directory-file.ts";
-import { commitSpareBytes, fileBufferBytes, fileBuffersMax } from "./limits.ts";
+import { busyFileBuffersMax, commitSpareBytes, fileBufferBytes, fileBuffersMax } from "./limits.ts";
 
 export interface LogDirectoryOptions {
   readonly path: string;
@@ -195,8 +195,8 @@ export class LogDirectory implements StorageFiles {
     }
     file.unwritten = undefined;
     this.#recount();
-    if (bytes.buffer.byteLength === fileBufferBytes && this.#spareBuffers.length < fileBuffersMax)
-      this.#spareBuffers.push(bytes.buffer);
+    if (bytes.buffer.byteLength === fileBufferBytes) this.#spareBuffers.push(bytes.buffer);
+    this.#spareBuffers.splice(this.#unwrittenBytes > 0 ? busyFileBuffersMax : fileBuffersMax);
     return true;
   }
 

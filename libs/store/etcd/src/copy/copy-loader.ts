@@ -6,7 +6,7 @@
 //   2. Each file is the sender's: it arrived under the stream's checksum, or has the SHA-256 that the sender stated.
 //   3. Before the copy becomes current, its generation has exactly the files that its manifest lists.
 import { AppError, assert, equalBytes, must, text } from "@keelson/base";
-import { ArrivingBytes, FileCopy, listedFileBytes, openTables, type Steps } from "@keelson/mvcc";
+import { ArrivingBytes, FileCopy, GrowingBytes, listedFileBytes, openTables, type Steps } from "@keelson/mvcc";
 import type { OrderedStorage, OrderedTable, Sha256, StorageFiles } from "@keelson/ports";
 import { ByteReader, storepb } from "@keelson/wire";
 import type { StateLoader } from "../contract.ts";
@@ -31,8 +31,8 @@ export class CopyLoader implements StateLoader {
   readonly #reading = readCopyFrames(this.#input, (frame) => this.#load(frame));
   #phase: "frames" | "ended" | "prepared" | "over" = "frames";
   #table: OrderedTable | undefined;
-  /** The bytes of the file that is arriving. */
-  readonly #pieces: Uint8Array[] = [];
+  /** The file that is arriving. Chunks that were kept until its end would outlive the young generation. */
+  readonly #arriving = new GrowingBytes();
   /** Reused files are read into this buffer. */
   #buffer = new Uint8Array(0);
   /** The files of earlier transfers that this one has not asked for. */
@@ -95,10 +95,11 @@ export class CopyLoader implements StateLoader {
       case frameKinds.rows:
         return this.#storage.write(() => this.#putRows(payload));
       case frameKinds.bytes:
-        this.#pieces.push(payload);
-        return;
+        return this.#arriving.append(payload);
       case frameKinds.file:
-        return this.#storage.write(() => this.#received.add(text(payload), this.#pieces.splice(0)));
+        this.#storage.write(() => this.#received.add(text(payload), [this.#arriving.view()]));
+        this.#arriving.length = 0;
+        return;
       case frameKinds.reusedFile:
         return this.#storage.write(() => this.#reuse(storepb.ReusedFile.decode(payload)));
       case frameKinds.endOfReuse:
