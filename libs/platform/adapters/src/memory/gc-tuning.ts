@@ -9,7 +9,13 @@ import {
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { optionalLibcFunction } from "../node/libc-function.ts";
 import { busySampleMs, type HeapLimits, type HeapMode, HeapPolicy, type HeapSample } from "./heap-policy.ts";
-import { bufferBytes, isLoadCpuTime, resetStreamingCollections, streamingCollections } from "./tune-program.ts";
+import {
+  bufferBytes,
+  favorsLatency,
+  isLoadCpuTime,
+  resetStreamingCollections,
+  streamingCollections,
+} from "./tune-program.ts";
 import { collectAll, isGcTuningOn, setV8Flags } from "./v8.ts";
 
 const mallocTrim = optionalLibcFunction("int malloc_trim(size_t)");
@@ -34,7 +40,7 @@ const inliningFlag = "--max-inlined-bytecode-size-cumulative=350";
 /** Runs for the life of the process. Call it after startup, because changing V8 flags invalidates the compile cache. */
 export function startGcTuning(): void {
   if (!isGcTuningOn()) return;
-  const policy = new HeapPolicy();
+  const policy = new HeapPolicy({ favorsLatency: favorsLatency() });
   let applied: HeapLimits = { mode: "small", mayGrowYoung: true, shouldReleasePages: false };
   setV8Flags([...flagsOf[applied.mode], inliningFlag]);
   const apply = (limits: HeapLimits): void => {

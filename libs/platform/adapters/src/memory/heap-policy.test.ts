@@ -139,3 +139,20 @@ test.for([
 ])("the full collections of $name keep the free pages", ({ sample }) => {
   expect(decisionsOn(times(30, sample)).filter(({ shouldReleasePages }) => shouldReleasePages)).toEqual([]);
 });
+
+test("a process that favors latency saves no memory under a light load, and is collected only when it is unused", () => {
+  const light: HeapSample = { ...idle(60), cpuMs: 300, utilization: 0.03, semiSpaceBytes: 4 * mb };
+  const samples = [...times(30, light), ...times(30, { ...light, cpuMs: 1_000, utilization: 0.1 }), idle(60)];
+  const saves = (decision: HeapDecision): boolean[] => [
+    decision.shouldCollect,
+    decision.shouldReleasePages,
+    decision.mode === "light-load",
+    !decision.mayGrowYoung,
+  ];
+  const usual = decisionsOn(samples.slice(0, -1)).map(saves);
+  for (let measure = 0; measure < 4; measure++) expect(usual.map((one) => one[measure])).toContain(true);
+  const policy = new HeapPolicy({ favorsLatency: true });
+  const decisions = samples.map((sample) => policy.decide(sample));
+  expect(decisions.slice(0, -1).flatMap(saves)).not.toContain(true);
+  expect(decisions.at(-1)?.shouldCollect).toBe(true);
+});

@@ -8,6 +8,8 @@ export const busySampleMs = 2_000;
 const idleSampleMs = 10_000;
 /** The CPU share between two samples below which the process counts as idle. */
 const idleCpuShare = 0.05;
+/** The same for a forced collection of a process that favors latency. A store member serves 100 writes a second with 5 %. */
+const unusedCpuShare = 0.01;
 /** The event loop's utilization is averaged over about this time. */
 const utilizationWindowMs = 10_000;
 
@@ -86,6 +88,8 @@ export type HeapDecision = HeapLimits & {
 };
 
 export class HeapPolicy {
+  /** No memory is saved at the price of more or longer pauses, unless the process has next to no requests. */
+  readonly #favorsLatency: boolean;
   /** How long the process has been idle, since the last forced collection at most. */
   #idleMs = 0;
   #meanUtilization = 0;
@@ -98,10 +102,15 @@ export class HeapPolicy {
   #sinceTrim = { elapsedMs: 0, cpuMs: 0 };
   #sinceReleaseMs = 0;
 
+  constructor({ favorsLatency = false }: { readonly favorsLatency?: boolean } = {}) {
+    this.#favorsLatency = favorsLatency;
+  }
+
   decide(sample: HeapSample): HeapDecision {
     const { elapsedMs, cpuMs, utilization, oldBytes } = sample;
     const isIdle = cpuMs < elapsedMs * idleCpuShare;
-    this.#idleMs = isIdle ? this.#idleMs + elapsedMs : 0;
+    const isUnused = this.#favorsLatency ? cpuMs < elapsedMs * unusedCpuShare : isIdle;
+    this.#idleMs = isUnused ? this.#idleMs + elapsedMs : 0;
     this.#sinceReleaseMs += elapsedMs;
     this.#meanUtilization += (utilization - this.#meanUtilization) * Math.min(1, elapsedMs / utilizationWindowMs);
 
@@ -109,12 +118,12 @@ export class HeapPolicy {
     const shouldCollect = size === "small" && this.#isCollectionDue(sample);
     this.#trackLowestBytes(sample, shouldCollect);
     if (shouldCollect) this.#idleMs = 0;
-    const isLoadLight = this.#isLoadLight(sample) && !shouldCollect;
+    const isLoadLight = this.#isLoadLight(sample) && !shouldCollect && !this.#favorsLatency;
     const isStreaming = sample.streamingCollections >= streamingCollectionsMin;
     return {
       mode: modeOf(size, { isLoadLight, isStreaming }),
       mayGrowYoung: this.#mayGrowYoung(size, sample),
-      shouldReleasePages: !isIdle && this.#isReleaseDue(size),
+      shouldReleasePages: !isIdle && !this.#favorsLatency && this.#isReleaseDue(size),
       // Beside a large heap, a trim would pause the process for too long.
       shouldTrimMalloc: size !== "large" && (this.#isTrimDue(sample) || shouldCollect),
       shouldCollect,
@@ -168,7 +177,7 @@ export class HeapPolicy {
    * load would take it to its maximum, which pays only in a busy process.
    */
   #mayGrowYoung(size: HeapSize, { semiSpaceBytes }: BurstSample): boolean {
-    if (size === "large") return true;
+    if (size === "large" || this.#favorsLatency) return true;
     const limit = semiSpaceLimits.find(({ utilizationBelow }) => this.#meanUtilization < utilizationBelow);
     return limit === undefined || 2 * semiSpaceBytes <= limit.bytesMax;
   }

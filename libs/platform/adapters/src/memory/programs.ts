@@ -14,6 +14,8 @@ export type MemorySettings = {
   readonly hasStreamingMode?: boolean;
   /** Whether only CPU time counts as load. A program that waits for a core then keeps the small heap of a lightly loaded one. */
   readonly isLoadCpuTime?: boolean;
+  /** Whether it takes more memory for fewer and shorter pauses. Starting it with --optimize-for-size overrules that. */
+  readonly favorsLatency?: boolean;
 };
 
 export type MemoryProfile = keyof typeof table;

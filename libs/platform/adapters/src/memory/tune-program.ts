@@ -5,10 +5,16 @@ import { DeadBuffers } from "./dead-buffers.ts";
 import type { MemorySettings } from "./programs.ts";
 import { collectYoung, isGcTuningOn, setV8Flags } from "./v8.ts";
 
-const state: { buffers: DeadBuffers | undefined; streamingCollections: number; isLoadCpuTime: boolean } = {
+const state: {
+  buffers: DeadBuffers | undefined;
+  streamingCollections: number;
+  isLoadCpuTime: boolean;
+  favorsLatency: boolean;
+} = {
   buffers: undefined,
   streamingCollections: 0,
   isLoadCpuTime: false,
+  favorsLatency: false,
 };
 
 /** Call it when the program's code is loaded. It does nothing if GC tuning is off. */
@@ -16,6 +22,7 @@ export function tuneProgram(settings: MemorySettings): void {
   const { runtimeFlags = [], deadBufferMbMax, hasStreamingMode = false } = settings;
   if (!isGcTuningOn()) return;
   state.isLoadCpuTime = settings.isLoadCpuTime === true;
+  state.favorsLatency = settings.favorsLatency === true && !process.execArgv.includes("--optimize-for-size");
   setV8Flags(runtimeFlags);
   if (deadBufferMbMax === undefined) return;
   state.buffers = new DeadBuffers({
@@ -44,6 +51,10 @@ export function resetStreamingCollections(): void {
 
 export function isLoadCpuTime(): boolean {
   return state.isLoadCpuTime;
+}
+
+export function favorsLatency(): boolean {
+  return state.favorsLatency;
 }
 
 /** Returns the memory of all buffers. V8 counts mapped files too, which the kernel can drop at any time. */

@@ -38,6 +38,15 @@ export function setV8Flags(flags: readonly string[]): void {
   }
 }
 
+/**
+ * Call it before the program gets busy. V8 optimizes code on the assumption that no ArrayBuffer has ever been detached. The first
+ * one that is, by us or by any library, discards all optimized code that uses a typed array, and stalls a busy process for
+ * hundreds of milliseconds.
+ */
+export function expectDetachedBuffers(): void {
+  new ArrayBuffer(8).transfer();
+}
+
 /** Frees short-lived memory. It takes a few milliseconds, and less when more of that memory is garbage. */
 export function collectYoung(): void {
   collector()?.({ type: "minor" });

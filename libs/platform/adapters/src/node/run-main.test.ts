@@ -1,11 +1,12 @@
-// Proves that a service that fails ends with code 1, runs no exit handler, and does not wait for I/O that hangs.
+// Proves that a service that fails ends with code 1, runs no exit handler, and does not wait for I/O that hangs. Also
+// that a running service keeps its optimized code when a buffer is detached.
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
-function runFailingService(failure: string) {
+function runFailingService(failure: string, nodeFlags: readonly string[] = []) {
   const folder = mkdtempSync(join(tmpdir(), "keelson-run-main-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   // Nobody writes to this FIFO, so the thread that opens it never returns.
@@ -19,7 +20,7 @@ function runFailingService(failure: string) {
     const create = () => ({ start, stop: () => Promise.reject(error) });
     await runMain({ name: "test", help: "", parse: () => ({ ok: true, config: {} }), create });`;
   writeFileSync(join(folder, "main.mjs"), program);
-  return spawnSync(process.execPath, ["main.mjs"], {
+  return spawnSync(process.execPath, [...nodeFlags, "main.mjs"], {
     cwd: folder,
     encoding: "utf8",
     timeout: 15_000,
@@ -36,4 +37,18 @@ test.runIf(process.platform === "linux").each([
   const { status, stdout, stderr } = runFailingService(failure);
   expect({ status, stdout }).toEqual({ status: 1, stdout: "" });
   expect(stderr).toContain("the cause");
+});
+
+test.runIf(process.platform === "linux")("a buffer that is detached after the start discards no optimized code", () => {
+  const body = `
+    const first = (bytes) => bytes[0];
+    %PrepareFunctionForOptimization(first);
+    first(new Uint8Array(100));
+    %OptimizeFunctionOnNextCall(first);
+    first(new Uint8Array(100));
+    const before = %ActiveTierIsTurbofan(first);
+    new ArrayBuffer(8).transfer();
+    process.stdout.write(before + " " + %ActiveTierIsTurbofan(first));
+    throw error`;
+  expect(runFailingService(body, ["--allow-natives-syntax"]).stdout).toBe("true true");
 });

@@ -17,7 +17,7 @@ import {
   type ZPages,
 } from "@keelson/process";
 import { startGcTuning } from "../memory/gc-tuning.ts";
-import { gcTuningVariable, switchGcTuning } from "../memory/v8.ts";
+import { expectDetachedBuffers, gcTuningVariable, switchGcTuning } from "../memory/v8.ts";
 import { journalPriorities } from "../telemetry/logger.ts";
 import { isHttpUrl } from "../telemetry/otlp-settings.ts";
 import { createNodeTelemetry, type NodeTelemetry } from "../telemetry/telemetry.ts";
@@ -130,6 +130,7 @@ export async function runMain<Config>(options: MainOptions<Config>): Promise<voi
     return fail(options.name, `--log-level must be debug, info, warn or error, not "${levelName}".`);
   if (flags["check-flags"]) return;
   switchGcTuning(flags["gc-tuning"] === "on");
+  expectDetachedBuffers();
   const telemetry = await createNodeTelemetry({
     service: options.name,
     instance: flags["instance-name"] ?? `${options.name}-${process.pid}`,
