@@ -1,8 +1,8 @@
 // The immutable files beside an lmdb environment. Rows refer to them, so two orders make every crash safe:
 //   1. A file and its name are synced before the commit that follows its creation.
 //   2. A file is unlinked after the commit that follows its removal is synced.
-// A crash therefore leaves at worst files that no row refers to. Files are written in the background, one at a time, so
-// that the WAL always finds a free thread.
+// A crash therefore leaves at worst files that no row refers to. Files are written in the background, at most two at a
+// time, so that the WAL finds a free thread.
 import { constants, existsSync, readdirSync, statSync } from "node:fs";
 import { mkdir, open, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -99,11 +99,7 @@ export class LogDirectory implements StorageFiles {
     file.unwritten = bytes;
     this.#created.add(file);
     this.#recount();
-    this.#inBackground(async () => {
-      // The last of the disk is left to the next commit, which may free space.
-      if (this.#created.has(file) && this.#options.freeDiskBytes() >= file.size + 2 * commitSpareBytes)
-        await this.#write(file);
-    });
+    this.#inBackground(() => this.#writeEarly(file));
   }
 
   remove(name: string): void {
@@ -180,6 +176,23 @@ export class LogDirectory implements StorageFiles {
     const spare = length <= fileBufferBytes ? this.#spareBuffers.pop() : undefined;
     const capacity = 4 * length < fileBufferBytes ? length : Math.max(length, fileBufferBytes);
     return new Uint8Array(spare ?? new ArrayBuffer(capacity), 0, length);
+  }
+
+  /**
+   * Writes a file before a commit needs it. If another one waits already, as in a snapshot, both are written at once: a disk
+   * is idle while a single writer fills the page cache.
+   */
+  async #writeEarly(file: DirectoryFile): Promise<void> {
+    if (!this.#created.has(file) || file.unwritten === undefined) return;
+    // The last of the disk is left to the next commit, which may free space.
+    const roomBytes = this.#options.freeDiskBytes() - file.size - 2 * commitSpareBytes;
+    if (roomBytes < 0) return;
+    // A file must not overtake a removed one of its name, which a waiting commit may still write.
+    const mayOvertake = ({ path }: DirectoryFile): boolean => !this.#removed.values().some((old) => old.path === path);
+    const next = this.#created.values().find((other) => other !== file && other.unwritten !== undefined);
+    const files = next !== undefined && next.size <= roomBytes && mayOvertake(next) ? [file, next] : [file];
+    for (const result of await Promise.allSettled(files.map((one) => this.#write(one))))
+      if (result.status === "rejected") throw result.reason;
   }
 
   /** Returns false if the disk is full. */
