@@ -1,4 +1,5 @@
 // When the open changes are committed: at once if they are large, when a burst has ended, and otherwise after a delay.
+import { randomInt } from "node:crypto";
 import {
   burstChangesMin,
   calmMs,
@@ -6,7 +7,7 @@ import {
   commitChangesMax,
   commitDelayMs,
   commitFileBytesMax,
-  commitJitter,
+  commitJitterMs,
   commitRowsMax,
 } from "./limits.ts";
 import type { OpenChanges } from "./lmdb-table.ts";
@@ -35,7 +36,7 @@ export class CommitSchedule {
       this.#timer = undefined;
       this.#begin();
     } else {
-      if (this.#timer === undefined) this.after(commitDelayMs * (1 - commitJitter * Math.random()));
+      if (this.#timer === undefined) this.after(commitDelayMs - randomInt(commitJitterMs));
       if (count >= burstChangesMin) this.#calmTimer ??= this.#whenCalm(count);
     }
   }

@@ -8,8 +8,8 @@ export const keyBytesMax = 1900;
  * cost less than many small ones. Changes lost in a crash are replayed from the Raft log.
  */
 export const commitDelayMs = 3_000;
-/** Each delay is shortened by a random share up to this, so that the members of a store do not commit at the same moment. */
-export const commitJitter = 0.1;
+/** Each delay is shortened by a random time below this, so that the members of a store do not commit at the same moment. */
+export const commitJitterMs = 300;
 
 /** Rows that trigger an immediate commit. Each may dirty a page, which lmdb holds in memory until the commit ends. */
 export const commitRowsMax = 10_000;
