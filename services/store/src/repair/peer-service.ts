@@ -44,7 +44,7 @@ export function peerRepairService(options: PeerServiceOptions): RpcRegistration[
       return {};
     }),
     readValueService(clusterId, (name) => options.values.tolerating(() => started()?.state.values.read(name))),
-    readEntryService(clusterId, (index) => started()?.group.entryAt(index)),
+    readEntryService(clusterId, (index) => nodeOf({ clusterId }).group.entryAt(index)),
   ];
 }
 

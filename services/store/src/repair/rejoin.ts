@@ -62,7 +62,7 @@ export class Rejoin {
   }
 
   /** Resolves with what it waits for, or with undefined once the directory is the new member's. Throws AppError to give up. */
-  async attempt(forMs: number): Promise<string | undefined> {
+  async attempt(forMs: number, { mayReplace }: { readonly mayReplace: boolean }): Promise<string | undefined> {
     const { note } = this.#parts;
     const all = await this.#survey.ask();
     const isOwners = ({ clusterId }: PeerAnswer): boolean =>
@@ -89,6 +89,7 @@ export class Rejoin {
     if (lost === undefined && forMs < peersListenMs) return "a member that knows this one";
     if (lost === undefined) throw unrepairable(note, "the cluster has no member with this name and peer URL: add one");
     this.#requireOwnDirectory(lost, answers);
+    if (!mayReplace) return "a member that has the damaged entries";
     this.#lost = lost;
     return this.#askForReplacement(lost, answers);
   }

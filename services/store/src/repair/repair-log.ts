@@ -1,5 +1,6 @@
 // Repairs what a member has stored for Raft: its WAL, `peers.json` and `identity.json`. Where the files still tell all
 // that the member has promised, they are mended in place, which needs no quorum. Otherwise it returns as a new member.
+import { RpcError, rpcStatus } from "@keelson/ports";
 import { DamagedWal, type LoggedEntry, peerRecordsFile, readLogOwner, type WantedEntry } from "@keelson/replication";
 import { storepb } from "@keelson/wire";
 import { readIdentity } from "../identity.ts";
@@ -22,9 +23,15 @@ export async function repairLog(parts: RepairParts): Promise<boolean> {
   // Another member may be mending its own WAL, and lack an entry that this one has.
   if (mend !== undefined) registrations.push(readEntryService(mend.clusterId, (index) => mend.wal.entryAt(index)));
   const attempt = async (forMs: number): Promise<string | undefined> => {
-    const fetch = (wanted: WantedEntry): Promise<LoggedEntry | undefined> =>
-      fetchEntry(parts, survey.urls, { ...wanted, clusterId: mend?.clusterId ?? 0n });
-    if (mend === undefined || rejoin.isReplaced || !(await mend.wal.complete(fetch))) return rejoin.attempt(forMs);
+    if (mend === undefined || rejoin.isReplaced) return rejoin.attempt(forMs, { mayReplace: true });
+    // Peers that are only just starting would replace this member a moment after they have failed to supply an entry.
+    let isRefused = false;
+    const fetch = async (wanted: WantedEntry): Promise<LoggedEntry | undefined> => {
+      const answer = await fetchEntry(parts, survey.urls, { ...wanted, clusterId: mend.clusterId });
+      isRefused ||= answer === "refused";
+      return typeof answer === "string" ? undefined : answer;
+    };
+    if (!(await mend.wal.complete(fetch))) return rejoin.attempt(forMs, { mayReplace: isRefused });
     await parts.record("log");
     await parts.setAside.segmentsBefore(await mend.wal.write());
     return undefined;
@@ -67,11 +74,12 @@ async function readDamagedWal({
   return wal && { wal, clusterId: owner.clusterId };
 }
 
+/** `refused`: a peer has answered that it cannot supply the entry. */
 async function fetchEntry(
   parts: RepairParts,
   urls: readonly string[],
   request: storepb.ReadEntryRequest,
-): Promise<LoggedEntry | undefined> {
+): Promise<LoggedEntry | "refused" | "unanswered"> {
   const ask = (url: string): Promise<storepb.ReadEntryResponse> =>
     atPeer(parts, url, (peer) => peer.unary(storepb.PeerRepair.ReadEntry, request, { timeoutMs: peerAnswerMs }));
   try {
@@ -80,6 +88,8 @@ async function fetchEntry(
   } catch (error) {
     if (!(error instanceof AggregateError)) throw error;
     for (const one of error.errors) unlessSilent(one);
-    return undefined;
+    const isRefusal = (one: unknown): boolean =>
+      one instanceof RpcError && (one.status === rpcStatus.notFound || one.status === rpcStatus.unimplemented);
+    return error.errors.some(isRefusal) ? "refused" : "unanswered";
   }
 }
