@@ -288,7 +288,7 @@ const storeBugs: readonly PlantedBug[] = [
     name: "hash-of-reference",
     what: "the state hash covers a value's reference instead of the value: members whose entries have other IDs disagree",
     file: "libs/store/mvcc/src/open-segment.ts",
-    find: "checksumWith(stored, kv.value, hash)",
+    find: "this.#values.checksumOfPut(stored, kv.value, hash)",
     replace: "crc32c(stored, hash)",
     seed: 1,
   },

@@ -2,8 +2,12 @@
 // HashKV: every byte that is written passes here twice on each member. One table of signed numbers, because V8 keeps
 // those in registers.
 
+const polynomial = 0x82f63b78;
+
 /** Sixteen tables of 256: the k-th is what a byte does to the sum k bytes later. */
 const table = buildTable();
+/** Four tables of 256, one for each byte of a length: x to the power of that many bits. Few programs need them. */
+const lazy: { powers?: Int32Array } = {};
 
 /** From this length on, a DataView saves more than it costs. */
 const wordwiseBytesMin = 256;
@@ -54,6 +58,44 @@ export function crc32c(bytes: Uint8Array, seed = 0, start = 0, end = bytes.lengt
   return ~crc >>> 0;
 }
 
+/**
+ * `crc32c(bytes, seed)`, given the same bytes' CRC from another seed. A CRC is linear, so the results differ by the seeds'
+ * difference, multiplied by x to the power of the number of bits. Long inputs are therefore not read again.
+ */
+export function crc32cAgain(
+  bytes: Uint8Array,
+  seed: number,
+  known: { readonly seed: number; readonly crc: number },
+): number {
+  if (bytes.length < wordwiseBytesMin) return crc32c(bytes, seed);
+  const powers = (lazy.powers ??= buildPowers());
+  let difference = seed ^ known.seed;
+  for (let rest = bytes.length, digit = 0; rest > 0; rest >>>= 8, digit++)
+    if ((rest & 0xff) !== 0) difference = multiply(difference, powers[(digit << 8) + (rest & 0xff)] as number);
+  return (known.crc ^ difference) >>> 0;
+}
+
+/** The product of two polynomials, modulo that of the CRC. The highest bit is the coefficient of 1. */
+function multiply(a: number, b: number): number {
+  let product = 0;
+  for (let bits = a, shifted = b; bits !== 0; bits <<= 1) {
+    product ^= shifted & (bits >> 31);
+    shifted = (shifted >>> 1) ^ (polynomial & -(shifted & 1));
+  }
+  return product;
+}
+
+function buildPowers(): Int32Array {
+  const built = new Int32Array(4 * 256);
+  const one = 1 << 31;
+  for (let at = 0, factor = one >>> 8; at < built.length; at += 256) {
+    built[at] = one;
+    for (let i = 1; i < 256; i++) built[at + i] = multiply(built[at + i - 1] as number, factor);
+    factor = multiply(built[at + 255] as number, factor);
+  }
+  return built;
+}
+
 /** Reads four bytes at a time. `length` is a multiple of 16. */
 function wordwise(view: DataView, length: number, seed: number): number {
   let crc = seed;
@@ -84,7 +126,7 @@ function buildTable(): Int32Array {
   const built = new Int32Array(16 * 256);
   for (let byte = 0; byte < 256; byte++) {
     let crc = byte;
-    for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ 0x82f63b78 : crc >>> 1;
+    for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ polynomial : crc >>> 1;
     built[byte] = crc;
   }
   for (let at = 256; at < built.length; at++) {

@@ -30,7 +30,7 @@ export {
 } from "./certificate-subject.ts";
 export { closest, mistypedName } from "./closest.ts";
 export { counted } from "./counted.ts";
-export { accelerateCrc32c, crc32c } from "./crc32c.ts";
+export { accelerateCrc32c, crc32c, crc32cAgain } from "./crc32c.ts";
 export { Deque } from "./deque.ts";
 export { type DerElement, derElements, membersOf, oidOf, sequenceIn, tags } from "./der.ts";
 export { InFlightMap } from "./in-flight-map.ts";

@@ -207,11 +207,9 @@ export function wholeLengthOf(kv: Uint8Array): number {
   return kv.length + number.value - (kv[tagAt] === tagLogged ? afterVarint(kv, number.next) - number.next : 0);
 }
 
-/** Continues a CRC-32C over the whole key-value that a reference and its value make. */
-export function checksumWith(reference: Uint8Array, value: Uint8Array, seed: number): number {
-  const { tagAt, start, end } = valueSpan(reference);
-  const front = crc32c(reference, crc32c(valueTag, crc32c(reference, seed, 0, tagAt)), tagAt + 1, start);
-  return crc32c(reference, crc32c(value, front), end);
+/** Continues a CRC-32C over a reference's whole key-value, up to its value. */
+export function checksumBeforeValue(reference: Uint8Array, { tagAt, start }: ValueSpan, seed: number): number {
+  return crc32c(reference, crc32c(valueTag, crc32c(reference, seed, 0, tagAt)), tagAt + 1, start);
 }
 
 const valueTag = Uint8Array.of(tagValue);

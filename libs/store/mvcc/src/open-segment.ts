@@ -2,7 +2,7 @@
 // bytes are never overwritten, so views stay valid.
 import { assert, crc32c, utf8, lengthOfVarint, putVarint } from "@keelson/base";
 import { encodeKeyDelta } from "./delta.ts";
-import { checksumWith, type KeyValueFields, keyValueLength, writeKeyValue } from "./key-value-bytes.ts";
+import { type KeyValueFields, keyValueLength, writeKeyValue } from "./key-value-bytes.ts";
 import { loggedSegmentBytes, segmentSlabBytes } from "./limits.ts";
 import type { LoggedValues } from "./log/logged-values.ts";
 import { flagDeleted, flagDelta, flagPrevious, recordHeadBytes, type Segment, writeU32 } from "./segment.ts";
@@ -102,7 +102,7 @@ export class OpenSegment {
     this.#used = writeKeyValue(slab, start, kv, id);
     assert(this.#used === start + length, "a key-value has its computed length");
     const stored = slab.subarray(start, this.#used);
-    this.#hash = id === undefined ? crc32c(stored, hash) : checksumWith(stored, kv.value, hash);
+    this.#hash = id === undefined ? crc32c(stored, hash) : this.#values.checksumOfPut(stored, kv.value, hash);
     if (previous !== undefined) {
       const delta = encodeKeyDelta(stored, previous);
       if (delta !== undefined) slab[at] |= flagDelta;

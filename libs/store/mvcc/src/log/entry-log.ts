@@ -124,6 +124,11 @@ export class EntryLog {
     return this.#nextId++;
   }
 
+  /** Continues a CRC-32C over the bytes that were just appended, without reading them again. */
+  continueChecksum(bytes: Uint8Array, seed: number): number {
+    return this.#open.continueChecksum(bytes, seed);
+  }
+
   /**
    * Writes the entry's bytes to `out[at]`, or returns false once it is freed. The copy is checked, because a mapped file can
    * change at any moment. Throws DamageError, which names the value if the entry is that of the key-value `reference`.

@@ -1,5 +1,5 @@
 // Collects the entries of one file of the log in memory (log-file.ts has the format).
-import { crc32c } from "@keelson/base";
+import { crc32c, crc32cAgain } from "@keelson/base";
 import { GrowingBytes } from "../growing-bytes.ts";
 import { readU32, writeU32 } from "../segment.ts";
 import { checksumOfEntry, type FileFacts, slotBytes, slotFields } from "./log-file.ts";
@@ -31,6 +31,11 @@ export class FileBuilder {
     writeU32(this.#slot, slotFields.end, this.#data.length);
     writeU32(this.#slot, slotFields.checksum, checksum);
     this.#table.append(this.#slot);
+  }
+
+  /** Continues a CRC-32C over `bytes`, which must be those of the last entry. */
+  continueChecksum(bytes: Uint8Array, seed: number): number {
+    return crc32cAgain(bytes, seed, { seed: this.#lastId, crc: readU32(this.#slot, slotFields.checksum) });
   }
 
   read(slot: number): Uint8Array {

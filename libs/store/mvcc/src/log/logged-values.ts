@@ -5,9 +5,10 @@
 // The `values` table has two kinds of rows here:
 //   0, ID -> 0, replacement    the value is erased: its entry is freed, and readers get the replacement
 //   1, key -> reference        while a dump is loaded: the key's last put, until the event that replaced it arrives
-import { allocateBytes, concatBytes } from "@keelson/base";
+import { allocateBytes, concatBytes, crc32c } from "@keelson/base";
 import { erasedValue } from "@keelson/wire";
 import {
+  checksumBeforeValue,
   keyOf,
   type KeyValueFields,
   modRevisionOf,
@@ -38,6 +39,12 @@ export class LoggedValues {
   /** Stores a new value, and returns the ID for its reference. An empty value needs none. */
   put({ value }: KeyValueFields): number | undefined {
     return value.length === 0 ? undefined : this.#log.append(value);
+  }
+
+  /** Continues a CRC-32C over the whole key-value that a reference makes with the value that was just put. */
+  checksumOfPut(reference: Uint8Array, value: Uint8Array, seed: number): number {
+    const span = valueSpan(reference);
+    return crc32c(reference, this.#log.continueChecksum(value, checksumBeforeValue(reference, span, seed)), span.end);
   }
 
   /** The whole key-value for a stored one, whose value must not have been swept. */
