@@ -48,6 +48,8 @@ export class LogDirectory implements StorageFiles {
   readonly #spareBuffers: ArrayBufferLike[] = [];
   /** The last operation on the disk. */
   #queue: Promise<unknown> = Promise.resolve();
+  /** The write that may outlast its place in the queue. Only the next such write does not wait for it. */
+  #earlyWrite: { readonly file?: DirectoryFile; readonly done?: Promise<unknown> } = {};
   #isDirectorySynced = false;
   #bytes = 0;
   #uncommittedBytes = 0;
@@ -99,7 +101,7 @@ export class LogDirectory implements StorageFiles {
     file.unwritten = bytes;
     this.#created.add(file);
     this.#recount();
-    this.#inBackground(() => this.#writeEarly(file));
+    this.#queue = this.#queue.then(() => this.#writeEarly(file)).catch(this.#options.onFailure);
   }
 
   remove(name: string): void {
@@ -149,7 +151,7 @@ export class LogDirectory implements StorageFiles {
 
   /** Resolves when the writes and removals that have begun are done. */
   async idle(): Promise<void> {
-    await this.#queue;
+    await this.#enqueue(() => Promise.resolve());
   }
 
   async close(): Promise<void> {
@@ -179,20 +181,17 @@ export class LogDirectory implements StorageFiles {
   }
 
   /**
-   * Writes a file before a commit needs it. If another one waits already, as in a snapshot, both are written at once: a disk
-   * is idle while a single writer fills the page cache.
+   * Begins to write a file before a commit needs it, and resolves when the write before that one has ended. So one file
+   * fills the page cache while the disk takes the other.
    */
   async #writeEarly(file: DirectoryFile): Promise<void> {
-    if (!this.#created.has(file) || file.unwritten === undefined) return;
+    const earlier = this.#earlyWrite;
+    if (earlier.file?.path === file.path) await earlier.done;
     // The last of the disk is left to the next commit, which may free space.
-    const roomBytes = this.#options.freeDiskBytes() - file.size - 2 * commitSpareBytes;
-    if (roomBytes < 0) return;
-    // A file must not overtake a removed one of its name, which a waiting commit may still write.
-    const mayOvertake = ({ path }: DirectoryFile): boolean => !this.#removed.values().some((old) => old.path === path);
-    const next = this.#created.values().find((other) => other !== file && other.unwritten !== undefined);
-    const files = next !== undefined && next.size <= roomBytes && mayOvertake(next) ? [file, next] : [file];
-    for (const result of await Promise.allSettled(files.map((one) => this.#write(one))))
-      if (result.status === "rejected") throw result.reason;
+    const roomBytes = this.#options.freeDiskBytes() - 2 * commitSpareBytes - (earlier.file?.unwritten?.length ?? 0);
+    if (!this.#created.has(file) || file.size > roomBytes) return;
+    this.#earlyWrite = { file, done: this.#write(file).catch(this.#options.onFailure) };
+    await earlier.done;
   }
 
   /** Returns false if the disk is full. */
@@ -231,7 +230,7 @@ export class LogDirectory implements StorageFiles {
   }
 
   #enqueue<T>(operation: () => Promise<T>): Promise<T> {
-    const result = this.#queue.then(operation);
+    const result = this.#queue.then(() => this.#earlyWrite.done).then(operation);
     this.#queue = result.catch(() => undefined); // its caller gets the error
     return result;
   }
