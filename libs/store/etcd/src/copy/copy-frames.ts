@@ -42,15 +42,17 @@ export class CopyFrameWriter {
   #checksum = 0;
 
   frame(kind: number, payload: Uint8Array = emptyBytes): Uint8Array {
-    return this.filled(kind, payload.length, (out) => out.set(payload));
+    return this.filled(kind, payload.length, (out, seed) => {
+      out.set(payload);
+      return crc32c(out, seed);
+    });
   }
 
-  /** Makes a frame whose payload `fill` writes in place. */
-  filled(kind: number, length: number, fill: (payload: Uint8Array) => void): Uint8Array {
+  /** Makes a frame whose payload `fill` writes in place. That returns the payload's CRC-32C, continued from `seed`. */
+  filled(kind: number, length: number, fill: (payload: Uint8Array, seed: number) => number): Uint8Array {
     const frame = new Uint8Array(headBytes + length);
     frame[kindAt] = kind;
-    fill(frame.subarray(headBytes));
-    this.#checksum = crc32c(frame, this.#checksum, kindAt);
+    this.#checksum = fill(frame.subarray(headBytes), crc32c(frame, this.#checksum, kindAt, headBytes));
     const head = new DataView(frame.buffer);
     head.setUint32(0, length);
     head.setUint32(4, this.#checksum);

@@ -69,9 +69,9 @@ function leavingDamageToScrub(copy: FileCopy, file: FilesToCopy["files"][number]
     get bytesLeft() {
       return copy.bytesLeft;
     },
-    read(out) {
+    read(out, seed) {
       try {
-        copy.read(out);
+        return copy.read(out, seed);
       } catch (error) {
         if (!(error instanceof DamageError)) throw error;
         file.isSuspect = true;
@@ -108,6 +108,8 @@ function digestOf(copy: FileReader, hash: Sha256, buffer: Uint8Array): Uint8Arra
 
 function* fileFrames(frames: CopyFrameWriter, name: string, copy: FileReader): Generator<Uint8Array, void> {
   while (copy.bytesLeft > 0)
-    yield frames.filled(frameKinds.bytes, Math.min(copy.bytesLeft, copyPieceBytes), (out) => copy.read(out));
+    yield frames.filled(frameKinds.bytes, Math.min(copy.bytesLeft, copyPieceBytes), (out, seed) =>
+      copy.read(out, seed),
+    );
   yield frames.frame(frameKinds.file, utf8(name));
 }

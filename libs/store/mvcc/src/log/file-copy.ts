@@ -1,6 +1,6 @@
 // Reads a file of the log for a copy on another member. The bytes are checked after they were copied, so that no damage
 // spreads, whenever it happens. Freed entries become zeros, so that no erased or compacted value leaves with the file.
-import { crc32c } from "@keelson/base";
+import { crc32c, crc32cAgain } from "@keelson/base";
 import { DamageError, type StorageFiles } from "@keelson/ports";
 import { LogFile } from "./log-file.ts";
 
@@ -25,34 +25,42 @@ export class FileCopy {
     return this.#file.facts.size - this.#offset;
   }
 
-  /** Fills `out` with the next bytes, which must be at most `bytesLeft`. The file is sound only if the last call returns. */
-  read(out: Uint8Array): void {
+  /**
+   * Fills `out` with the next bytes, which must be at most `bytesLeft`, and returns their CRC-32C, continued from `seed`. The
+   * file is sound only if the last call returns.
+   */
+  read(out: Uint8Array, seed = 0): number {
     const file = this.#file;
     const from = this.#offset;
     if (from === 0) file.checkTable();
     out.set(file.readUnchecked(from, out.length));
     this.#offset += out.length;
-    this.#checkEntries(out, from);
-    if (this.#offset > file.tableAt)
-      this.#tableChecksum = crc32c(out, this.#tableChecksum, Math.max(file.tableAt - from, 0));
+    const checksum = this.#checkEntries(out, from, seed);
+    const table = out.subarray(Math.max(file.tableAt - from, 0));
+    this.#tableChecksum = crc32c(table, this.#tableChecksum);
     if (this.bytesLeft === 0 && this.#tableChecksum !== file.facts.tableChecksum)
       throw file.damaged("its table has a wrong checksum");
+    return crc32c(table, checksum);
   }
 
-  /** `out` has the file's bytes from the offset `from` on. */
-  #checkEntries(out: Uint8Array, from: number): void {
+  /** `out` has the file's bytes from the offset `from` on. Returns the CRC-32C of those that are in entries. */
+  #checkEntries(out: Uint8Array, from: number, seed: number): number {
     const file = this.#file;
+    let checksum = seed;
     for (; this.#slot < file.facts.entries; this.#slot++) {
       const slot = this.#slot;
       const start = file.startOf(slot) - from;
-      if (start >= out.length) return;
+      if (start >= out.length) break;
       const end = file.startOf(slot + 1) - from;
       const isFreed = file.isFreed(slot);
-      if (start >= 0) this.#entryChecksum = file.checksumSeedAt(slot);
-      if (isFreed) out.fill(0, Math.max(start, 0), end);
-      else this.#entryChecksum = crc32c(out, this.#entryChecksum, Math.max(start, 0), Math.min(end, out.length));
-      if (end > out.length) return;
+      const piece = out.subarray(Math.max(start, 0), end);
+      if (isFreed) piece.fill(0);
+      const entrySeed = start >= 0 ? file.checksumSeedAt(slot) : this.#entryChecksum;
+      this.#entryChecksum = crc32c(piece, entrySeed);
+      checksum = crc32cAgain(piece, checksum, { seed: entrySeed, crc: this.#entryChecksum });
+      if (end > out.length) break;
       if (!isFreed && this.#entryChecksum !== file.checksumAt(slot)) throw file.damagedEntry(slot);
     }
+    return checksum;
   }
 }
