@@ -65,6 +65,9 @@ describe.skipIf(whyNoMachine() !== undefined)("five machines with real container
       expect(traffic.ok).toBeGreaterThan(traffic.failed / 2);
       await lab.act("boot", name);
       await lab.awaitProcesses(name);
+      // A lost worker's pod has been replaced on the other, and moves back.
+      const nodes = async () => (await podsOf(lab, by, "web")).map(({ node }) => node).toSorted();
+      await expect.poll(nodes, { timeout: 120_000, interval: 1_000 }).toEqual(["worker-1", "worker-2"]);
       await awaitAnswers(lab, by, names);
     },
     400_000,

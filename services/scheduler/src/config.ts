@@ -37,6 +37,11 @@ const spec = {
     default: deschedulingStrategies,
     help: "reasons for which the descheduler evicts pods",
   },
+  "rebalance-after-node-loss": {
+    kind: "bool",
+    default: true,
+    help: "spread replicas again when a lost node returns; the descheduler, if it is on, does that instead",
+  },
   seed: { kind: "string", default: "keelson", help: "random seed for breaking ties between nodes" },
 } as const satisfies FlagSpec;
 
@@ -48,6 +53,7 @@ export type SchedulerConfig = LeaderConfig & {
   /** Replaces the scheduler name and the percentage. */
   readonly file?: ConfigFile | undefined;
   readonly descheduler?: DeschedulerConfig | undefined;
+  readonly rebalancesAfterNodeLoss?: boolean;
 };
 
 export const schedulerHelp = `keelson-scheduler: assigns pods to nodes.
@@ -104,6 +110,7 @@ export function parseSchedulerConfig(
     seed: values.seed,
     file,
     descheduler: intervalMs > 0 ? { intervalMs, strategies } : undefined,
+    rebalancesAfterNodeLoss: values["rebalance-after-node-loss"],
   };
   const description = {
     component: "kube-scheduler",

@@ -28,6 +28,11 @@ export type DeschedulerConfig = {
   readonly strategies: readonly DeschedulingStrategy[];
 };
 
+type DeschedulerRules = Pick<DeschedulerConfig, "strategies"> & {
+  /** It must not accept the replacement of an evicted pod. Default: any pod that its owner had at its first eviction. */
+  readonly mayMove?: (pod: PodInfo) => boolean;
+};
+
 export type DeschedulerWorld = BinderWorld & {
   readonly cache: ClusterCache;
   readonly informers: Informers;
@@ -48,26 +53,23 @@ type Disrupted = {
 
 export class Descheduler {
   readonly #world: DeschedulerWorld;
-  readonly #config: DeschedulerConfig;
+  readonly #rules: DeschedulerRules;
   readonly #pods: Informer<Pod>;
   readonly #disrupted = new Map<string, Disrupted>();
 
-  constructor(world: DeschedulerWorld, config: DeschedulerConfig) {
+  constructor(world: DeschedulerWorld, rules: DeschedulerRules) {
     this.#world = world;
-    this.#config = config;
+    this.#rules = rules;
     this.#pods = world.informers.of(resources.pods);
   }
 
-  async run(scope: Scope): Promise<void> {
-    for (await scope.sleep(this.#config.intervalMs); !scope.stopped; await scope.sleep(this.#config.intervalMs)) {
-      const nowMs = this.#world.clock.monoMs();
-      for (const [owner, { untilMs }] of this.#disrupted) if (untilMs <= nowMs) this.#disrupted.delete(owner);
-      await this.#pass(scope);
-    }
+  async run(scope: Scope, intervalMs: number): Promise<void> {
+    for (await scope.sleep(intervalMs); !scope.stopped; await scope.sleep(intervalMs)) await this.pass(scope);
   }
 
-  async #pass(scope: Scope): Promise<void> {
+  async pass(scope: Scope): Promise<void> {
     const { clock } = this.#world;
+    for (const [owner, { untilMs }] of this.#disrupted) if (untilMs <= clock.monoMs()) this.#disrupted.delete(owner);
     /** Owners, and owners on a node, that are not considered again in this pass. */
     const settled = new Set<string>();
     for (let evictions = 0; evictions < evictionsPerPassMax;) {
@@ -88,7 +90,7 @@ export class Descheduler {
 
   async #nextMove(scope: Scope, settled: Set<string>): Promise<{ pod: PodInfo; move: Move } | undefined> {
     const { cache, clock, prng, profileOf } = this.#world;
-    const { strategies } = this.#config;
+    const { mayMove = (pod: PodInfo) => this.#isOriginal(pod), strategies } = this.#rules;
     let sinceMs = clock.monoMs();
     for (const siblings of moveCandidates(cache)) {
       const { ownerUid: owner = "", key } = siblings[0] as PodInfo;
@@ -100,7 +102,7 @@ export class Descheduler {
         sinceMs = clock.monoMs();
       }
       if (scope.stopped || !mayAct(this.#world)) return undefined;
-      const pod = siblings.find(({ uid }) => this.#disrupted.get(owner)?.originals.has(uid) !== false);
+      const pod = siblings.find(mayMove);
       const profile = pod === undefined ? undefined : profileOf(pod);
       if (pod !== undefined && profile !== undefined) {
         const move = planMove({ view: cache, pod, profile, prng, strategies });
@@ -110,6 +112,10 @@ export class Descheduler {
       settled.add(`${owner} ${nodeName}`);
     }
     return undefined;
+  }
+
+  #isOriginal({ ownerUid = "", uid }: PodInfo): boolean {
+    return this.#disrupted.get(ownerUid)?.originals.has(uid) !== false;
   }
 
   #podsOf(owner: string): readonly Pod[] {

@@ -19,6 +19,11 @@ export const replacementWaitMs = 60_000;
 export const replacementPollMs = 250;
 /** An owner's newer pods are not evicted for this long after its last eviction. */
 export const replacementProtectedMs = 3_600_000;
+/** After a lost node has returned, pods are moved back for this long, in passes with this pause before each. */
+export const rebalanceForMs = 300_000;
+export const rebalanceEveryMs = 10_000;
+/** A pod that seems this much older than a loss may be a replacement: other machines' clocks date the two. */
+export const lossClockSkewMs = 10_000;
 /** Compiled device selectors that are kept. */
 export const deviceSelectorsMax = 1_024;
 /** Writes to one resource claim for one binding, including those that conflict. */

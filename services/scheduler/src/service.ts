@@ -17,6 +17,7 @@ import type { SchedulerConfig } from "./config.ts";
 import { Descheduler } from "./descheduler.ts";
 import { Extender } from "./extender.ts";
 import { createSchedulerMetrics } from "./metrics.ts";
+import { rebalanceAfterNodeLoss } from "./rebalance.ts";
 import { SchedulingLoop } from "./scheduling-loop.ts";
 
 export type SchedulerWorld = LeaderWorld;
@@ -67,17 +68,17 @@ export function prepareScheduler(
     decisions: createDecisionLog(),
     metrics: createSchedulerMetrics(telemetry.metrics, queue),
   });
-  if (config.descheduler === undefined) return (term) => loop.run(term);
   const profileOf = (pod: PodInfo): SchedulingProfile | undefined =>
     extenders.some((extender) => extender.isInterestedIn(pod))
       ? undefined
       : profiles[schedulerNames.indexOf(schedulerNameOf(pod.pod))];
-  const descheduler = new Descheduler(
-    { ...binder, cache: follower.cache, informers, telemetry, prng: prng.fork("descheduler"), profileOf },
-    config.descheduler,
-  );
+  const { cache } = follower;
+  const evictor = { ...binder, cache, informers, telemetry, prng: createPrng(`${config.seed} descheduler`), profileOf };
+  const { descheduler: periodic, rebalancesAfterNodeLoss = false } = config;
+  const descheduler = periodic && new Descheduler(evictor, periodic);
   return (term) => {
-    term.run("descheduler", (scope) => descheduler.run(scope));
+    if (periodic && descheduler) term.run("descheduler", (scope) => descheduler.run(scope, periodic.intervalMs));
+    else if (rebalancesAfterNodeLoss) term.run("rebalance", (scope) => rebalanceAfterNodeLoss(evictor, scope));
     return loop.run(term);
   };
 }

@@ -1,5 +1,5 @@
 // Tests that a node that returns gets its share, that nothing moves twice, and when pods must stay.
-import { type Pod, resources } from "@keelson/api";
+import { formatTime, type Node, type Pod, resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { expect, test } from "vitest";
 import { startTestScheduler, testNode, testPod } from "./test-scheduler.ts";
@@ -21,10 +21,11 @@ async function start(
   pods: readonly Pod[],
   strategies = "duplicates,utilization,spread,affinity",
   behaviour: Behaviour = {},
+  flags = ["--descheduler-interval=1m", `--descheduler-strategies=${strategies}`],
 ) {
   const evicted: string[] = [];
   const scheduler = await startTestScheduler({
-    flags: ["--descheduler-interval=1m", `--descheduler-strategies=${strategies}`],
+    flags,
     client: (api) => ({
       createSubresource: async (type, key, subresource, body) => {
         if (subresource !== "eviction") return api.createSubresource(type, key, subresource, body);
@@ -110,5 +111,33 @@ test.each([
   const { addNode, counts, stop } = await start(pods, strategy);
   await addNode("c");
   expect(await counts()).toEqual(expected);
+  await stop();
+});
+
+test.each([
+  [[], ["first", "second"]],
+  [["--rebalance-after-node-loss=false"], []],
+])("with the flags %j, the pods that were created while a node was lost move back: %j", async (flags, expected) => {
+  const old = ["old-0", "old-1"].map((name) => replica(name, "old", { nodeName: "a" }));
+  const { api, clock, create, evicted, stop } = await start([...old, ...replicas(1, "a")], undefined, {}, flags);
+  const setConditions = async (conditions: NonNullable<Node["status"]>["conditions"]): Promise<void> => {
+    await api.patch(resources.nodes, "b", { status: { conditions } }, { type: "merge", subresource: "status" });
+    await clock.advance(1_000);
+  };
+  for (const name of ["first", "second"]) {
+    await clock.advance(60_000);
+    const lastTransitionTime = formatTime(clock.wallMs());
+    await setConditions([
+      { type: "Ready", status: "Unknown" },
+      { type: "Unreachable", status: "True", reason: "NodeLost", lastTransitionTime },
+    ]);
+    await api.delete(resources.pods, "default/first+", { gracePeriodSeconds: 0 });
+    await create(resources.pods, replica(name, "web", { nodeName: "a" }));
+    await clock.advance(30_000);
+    expect(evicted).not.toContain(name);
+    await setConditions([{ type: "Ready", status: "True" }]);
+  }
+  await clock.advance(600_000);
+  expect(evicted).toEqual(expected);
   await stop();
 });
