@@ -217,7 +217,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "      await file.datasync();\n      await this.#disk.syncDirectory(this.#directory);\n",
     replace: "      await file.datasync();\n",
     narrow: crashes,
-    seed: 11,
+    seed: 7,
   },
   {
     name: "tail-not-zeroed",
@@ -246,7 +246,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: 'if (hasZeroSector(bytes, from, damage.damagedTo)) return { kind: "torn", offset };',
     replace: "",
     narrow: torn,
-    seed: 1,
+    seed: 4,
   },
   {
     name: "log-cut-before-flush",
@@ -304,7 +304,7 @@ const storeBugs: readonly PlantedBug[] = [
     what: "what an entry does depends on whether a caller waits on this member",
     file: "libs/store/etcd/src/apply.ts",
     find: "granted(request, context.clusterTimeMs)",
-    replace: "granted(request, context.clusterTimeMs + (context.reads ? 1 : 0))",
+    replace: "granted(request, context.clusterTimeMs + (context.isOwn ? 1 : 0))",
   },
   {
     name: "events-lost-when-blocked",
@@ -366,7 +366,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "const unseen = revisions.findIndex((revision) => revision >= watcher.next);",
     replace: "const unseen = 0;",
     narrow: snapshots,
-    seed: 10,
+    seed: 6,
   },
   {
     name: "revision-split",
