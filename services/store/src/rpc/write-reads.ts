@@ -18,16 +18,23 @@ type Write = Partial<etcdserverpb.RequestOp>;
 export function checkWriteReads(node: StoreNode, write: Write, context: RpcCallContext): Promise<void> | undefined {
   if (!readsValues(write) || !(node.isAlone() || node.options.valueRepairs?.hasDamage === true)) return undefined;
   const txn = { compare: [], success: readsOf(write), failure: [] };
-  const steps = node.state.readTxnSteps(txn, node.admission.roomBytes);
-  if (steps.next().done === true) return undefined;
-  const readRest = async (): Promise<void> => {
-    do await node.admission.turns.next();
-    while (!context.cancelled && steps.next().done !== true);
+  const begin = (): ReturnType<StoreNode["state"]["readTxnSteps"]> =>
+    node.state.readTxnSteps(txn, node.admission.roomBytes);
+  const abandoned = { ok: false, error: loopErrors.callerGone } as const;
+  const firstTry = begin();
+  if (firstTry.next().done === true) return undefined;
+  // A long read starts again in its turn, so that it holds no memory while it waits.
+  firstTry.return(abandoned);
+  return node.admission.scan(context, async () => {
+    const steps = begin();
+    try {
+      do await node.admission.turns.next();
+      while (!context.cancelled && steps.next().done !== true);
+    } finally {
+      steps.return(abandoned);
+    }
     if (context.cancelled) throw toRpcError(loopErrors.callerGone);
-  };
-  return node.admission
-    .scan(context, readRest)
-    .finally(() => steps.return({ ok: false, error: loopErrors.callerGone }));
+  });
 }
 
 function readsValues({ requestPut, requestDeleteRange, requestRange, requestTxn }: Write): boolean {
