@@ -4,7 +4,6 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { memorySettings } from "./programs.ts";
-import { collectYoung } from "./v8.ts";
 
 /** Runs a module in a new process, with `v8` bound to the module under test. */
 function run(script: string, { nodeFlags = [] as readonly string[], tuning = "on" } = {}) {
@@ -17,16 +16,17 @@ function run(script: string, { nodeFlags = [] as readonly string[], tuning = "on
   return { stdout, stderr };
 }
 
-it("frees dead buffers", async () => {
-  collectYoung();
-  const before = process.memoryUsage().arrayBuffers;
-  for (let i = 0; i < 16; i++) new Uint8Array(1024 * 1024).fill(i);
-  // Dead buffers are freed concurrently, and accounted for by the next collection at the latest.
-  for (let i = 0; i < 2; i++) {
-    await new Promise(setImmediate);
-    collectYoung();
-  }
-  expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(4 * 1024 * 1024);
+// In a process of its own: a worker's heap also has the buffers of other tests, and may be in a full collection.
+it("frees dead buffers", () => {
+  const script = `
+    v8.collectYoung();
+    const before = process.memoryUsage().arrayBuffers;
+    for (let i = 0; i < 16; i++) new Uint8Array(2 ** 20).fill(i);
+    // Dead buffers are freed concurrently, and accounted for by the next collection at the latest.
+    for (let i = 0; i < 2; i++) v8.collectYoung();
+    process.stdout.write(String(Math.round((process.memoryUsage().arrayBuffers - before) / 2 ** 20)));`;
+  expect(run(script, { tuning: "off" }).stdout).toBe("16");
+  expect(run(script).stdout).toMatch(/^[0-3]$/);
 });
 
 it("neither sets a flag nor collects with KEELSON_GC_TUNING=off", () => {
