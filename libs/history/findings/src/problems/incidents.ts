@@ -69,6 +69,8 @@ function sharesMachine(group: readonly ClusterProblem[], problem: ClusterProblem
 function coincides(group: readonly ClusterProblem[], problem: ClusterProblem): boolean {
   return group.some((other) => {
     if (areSimultaneous(other, problem) && other.check === problem.check) return true;
+    // A machine that reaches only one other cannot tell which of their clocks is wrong.
+    if (other.check === "Clock" && problem.check === "Clock") return beginsDuring(other, problem, 0);
     if (!isFailure(other)) return false;
     if (other.check === "Quorum") return beginsDuring(other, problem, simultaneousMs);
     if (isFailure(problem)) return areSimultaneous(other, problem);

@@ -212,6 +212,11 @@ test.for<readonly [string, readonly LoggedProblem[], ...string[]]>([
     "500-600 MachineDown a",
     "0- Certificate a",
   ],
+  [
+    "a wrong clock, which a second machine also reports while the third is off",
+    [problem("Clock", "b", 100, 300), problem("Clock", "a", 200, 299)],
+    "100-300 Clock b; also a",
+  ],
   ["a quorum that only one machine missed", [{ ...problem("Quorum", "b c", 100, 200), isMistaken: true }]],
 ])("the incidents of %s", ([, problems, ...expected]) => {
   const { incidents } = incidentsOf({ sinceMs: 0, problems });
