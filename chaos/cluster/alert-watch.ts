@@ -109,7 +109,8 @@ export class AlertWatch {
     // Where faults overlap, the label says which one a heal ends.
     const next = marks.find((mark) => mark.atMs > atMs && (mark.kind === "fault" || mark.kind === "heal"));
     const named = heals.find((mark) => this.#machinesIn(mark.label).some((name) => machines.includes(name)));
-    const healedMs = (next?.kind === "heal" ? next : (named ?? heals[0]))?.atMs ?? atMs;
+    const isUnnamedHeal = next?.kind === "heal" && this.#machinesIn(next.label).length === 0;
+    const healedMs = (isUnnamedHeal ? next : (named ?? heals[0]))?.atMs ?? atMs;
     const each = machines.map((name) => this.#comebacksOf(name, { atMs, healedMs }));
     const together = {
       fromMs: Math.min(heals[0]?.atMs ?? atMs, ...each.flat().map(({ fromMs }) => fromMs)),
