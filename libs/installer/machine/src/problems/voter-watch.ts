@@ -77,10 +77,13 @@ export class VoterWatch {
       probe.stopping.abort();
       this.#probes.delete(address);
     }
+    const isOneDown = this.#probes.values().some(({ state }) => state === "unreachable" || state === "absent");
     for (const [address, name] of names) {
       const known = this.#probes.get(address);
       // A member that replaces another has no name until it has started. The outage is the other's, and goes on.
       const replaced = name === "" && left.length === 1 ? left[0] : undefined;
+      // During the joint change, both are listed.
+      if (name === "" && known === undefined && replaced === undefined && isOneDown) continue;
       const before = replaced ?? { name: address, state: undefined, upAtMs, wasUnreachable: false };
       const probe = known ?? { ...before, stopping: new AbortController() };
       if (name !== "") probe.name = name;
