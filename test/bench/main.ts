@@ -25,6 +25,10 @@ const benches: Readonly<Record<string, { readonly what: string; readonly load: (
     what: "a month of 100 nodes: its archive, its index, and log, blame and why at its far end",
     load: async () => (await import("./history.ts")).history,
   },
+  interfaces: {
+    what: "each RPC, route, command, library call and page, on a small and a tenfold input, beside etcd and upstream",
+    load: async () => (await import("./interfaces.ts")).interfaces,
+  },
   libraries: {
     what: "metrics, the DNS codec and HTTP/2 beside the libraries that could replace them",
     load: async () => (await import("./libraries.ts")).libraries,
