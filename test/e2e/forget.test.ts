@@ -113,12 +113,14 @@ test(
   "a workload's earlier value is in no file afterwards, once a stopped member has returned",
   { timeout: 240_000 },
   async () => {
+    const isArchived = (member: string): boolean =>
+      filesWith(values.deployment).some((path) => path.startsWith(`data/${member}/archive/`) && path.endsWith(".seg"));
+    await eventually("the archives", async () => ["store-1", "store-3"].every(isArchived));
     // A restore leaves the previous store like this.
     cpSync(join(cluster.dataDir, "data/store-1/archive"), join(cluster.dataDir, "data/store-1.before-1"), {
       recursive: true,
     });
     const places = [/store-3\/.*\.seg$/, /store-3\/.*wal/, /nats-\d\/.*\.blk$/, /log-store/, /relay-nats/, /before-1/];
-    await eventually("the archives", async () => filesWith(values.deployment).some((path) => places[0]?.test(path)));
     const before = filesWith(values.deployment);
     expect(
       places.filter((place) => !before.some((path) => place.test(path))),

@@ -27,12 +27,13 @@ describe("one damaged member", { timeout: 120_000 }, () => {
     await cluster.flush();
     cluster.flip(2, values, value);
     expect([...(await cluster.read(2)).values()]).toContain(value);
-    await expect
-      .poll(() => store.channel(2).unary(storepb.Repairs.List, {}), patiently)
-      .toMatchObject({ name: "m2", repairs: [{ kind: "value", cause: expect.stringContaining("wrong checksum") }] });
+    await expect.poll(() => store.logOf(2), patiently).toContain("repaired this member");
+    expect(await store.channel(2).unary(storepb.Repairs.List, {})).toMatchObject({
+      name: "m2",
+      repairs: [{ kind: "value", cause: expect.stringContaining("wrong checksum") }],
+    });
     const metrics = await (await fetch(`http://${store.endpoint(2)}/metrics`)).text();
     expect(metrics).toContain('keelson_store_repairs_total{kind="value"} 1');
-    expect(store.logOf(2)).toContain("repaired this member");
     expect(store.logOf(2)).not.toContain("restarts to repair itself");
     expect(await cluster.repaired()).toEqual([[], ["value"], []]);
   });
