@@ -1,20 +1,29 @@
-// The running Node.js binary and its shared libraries, at the same paths as on this machine.
+// The running Node.js binary and its shared libraries.
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { basename, dirname } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { must } from "@keelson/base";
 import { directory, program, type TarEntry } from "../archive/tar.ts";
 
 /** `addons`: the paths of native addons, whose shared libraries are included too. */
 export function nodeRuntimeFiles(addons: readonly string[] = []): TarEntry[] {
   const ofNode = librariesOf(process.execPath);
-  const loader = ofNode.find((path) => basename(path).startsWith("ld-"));
-  const ofAddons = addons.flatMap((addon) => librariesOf(`/${must(loader, "Node.js has a dynamic loader")}`, addon));
-  const libraries = [...new Set([...ofNode, ...ofAddons])].sort();
-  const folders = new Set(libraries.flatMap(parents));
+  const find = (prefix: string): string =>
+    must(
+      ofNode.find((path) => basename(path).startsWith(prefix)),
+      `Node.js loads ${prefix}`,
+    );
+  const loader = find("ld-");
+  const ofAddons = addons.flatMap((addon) => librariesOf(`/${loader}`, addon));
+  // An image has no ld.so.cache, so the loader would not find a library that this machine keeps elsewhere, as in /opt.
+  const besideLibc = (path: string): string => join(dirname(find("libc.")), basename(path));
+  const sources = new Map(
+    [...ofNode, ...ofAddons].sort().map((path) => [path === loader ? path : besideLibc(path), path]),
+  );
+  const folders = new Set([...sources.keys()].flatMap(parents));
   return [
     ...[...folders].sort().map((path) => directory(path)),
-    ...libraries.map((path) => program(path, readFileSync(`/${path}`))),
+    ...[...sources].map(([path, source]) => program(path, readFileSync(`/${source}`))),
     directory("bin"),
     program("bin/node", readFileSync(process.execPath)),
   ];
