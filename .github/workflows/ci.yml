@@ -38,8 +38,8 @@ jobs:
           - { name: Windows, runner: windows-2025 }
           - { name: macOS, runner: macos-15 }
           - { name: arm64, runner: ubuntu-24.04-arm }
-          - { name: Alpine, runner: ubuntu-24.04, image: "node:24-alpine", flags: --no-addons }
-          - { name: glibc 2.31, runner: ubuntu-24.04, image: "node:24-bullseye", flags: --no-addons }
+          - { name: Alpine, runner: ubuntu-24.04, image: "node:26-alpine", flags: --no-addons }
+          - { name: glibc 2.31, runner: ubuntu-24.04, image: "node:26-bullseye", flags: --no-addons }
     name: ${{ matrix.name }}
     runs-on: ${{ matrix.runner }}
     container: ${{ matrix.image }}
@@ -48,7 +48,7 @@ jobs:
       - if: ${{ !matrix.image }}
         uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
       - uses: actions/download-artifact@v4
         with:
           name: package

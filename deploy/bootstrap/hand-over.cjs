@@ -3,29 +3,16 @@
 
 const { spawn } = require("node:child_process");
 const { accessSync, constants } = require("node:fs");
-const { createRequire } = require("node:module");
-const { join } = require("node:path");
-const { isCheckout, root } = require("./toolchain.cjs");
 
 /** Replaces this process, so that the program has its ID and gets every signal. Returns only where that is impossible. */
 function replaceProcess(command, args, env) {
   if (process.platform === "win32") return; // `process.execve` would print a warning before it throws
   try {
     accessSync(command, constants.X_OK); // `process.execve` aborts the process if it fails
-    (process.execve ?? execveOfLibc)(command, [command, ...args], env);
+    process.execve(command, [command, ...args], env);
   } catch {
-    // The platform has no execve, or the native addon is not installed. The caller starts a child instead.
+    // The platform has no execve, or the program cannot be run. The caller starts a child instead.
   }
-}
-
-/** Node before 22.15 has no `process.execve`. */
-function execveOfLibc(command, argv, env) {
-  const libc = createRequire(join(root, isCheckout ? "/" : "dist/"))("koffi").load(null);
-  // Node marks the standard streams close-on-exec.
-  const [setFlags, noFlags] = [2, 0];
-  for (const stream of [0, 1, 2]) libc.func("int fcntl(int, int, ...)")(stream, setFlags, "int", noFlags);
-  const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
-  libc.func("int execve(const char *, const char **, const char **)")(command, [...argv, null], [...variables, null]);
 }
 
 /** Runs the program as a child: same terminal, signals passed on, same exit code. */

@@ -1,4 +1,4 @@
-// Runs one of our main modules under Node 24 in place of this process, with the compile cache and our module hooks. They halve
+// Runs one of our main modules in place of this process, with the compile cache and our module hooks. They halve
 // the CPU time of a restart.
 "use strict";
 
@@ -6,7 +6,7 @@ const { writeFileSync } = require("node:fs");
 const { homedir } = require("node:os");
 const { join } = require("node:path");
 const { pathToFileURL } = require("node:url");
-const { environment, isCheckout, nodeBinary, root, userEnvironment } = require("./toolchain.cjs");
+const { environment, isCheckout, root, userEnvironment } = require("./toolchain.cjs");
 const { handOver, replaceProcess } = require("./hand-over.cjs");
 
 const sources = isCheckout ? root : join(root, "dist");
@@ -24,9 +24,9 @@ function handToMain(folder, args, { isServer = false, settings = {} } = {}) {
   const env = { ...compileCache(), ...userEnvironment(), ...settings };
   const main = join(sources, folder, `main${ending}`);
   // systemd accepts notifications only from the process that it started.
-  if (isServer || process.env.NOTIFY_SOCKET) replaceProcess(nodeBinary(), [quick, main, ...args], env);
+  if (isServer || process.env.NOTIFY_SOCKET) replaceProcess(process.execPath, [quick, main, ...args], env);
   nameLauncher();
-  handOver(nodeBinary(), [quick, main, ...args], { env });
+  handOver(process.execPath, [quick, main, ...args], { env });
 }
 
 /** For `top` and `ps`, which would show this process as `MainThread`. */

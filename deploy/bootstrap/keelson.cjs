@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The `keelson` command on any Node from 18 on: hands over to services/cli under Node 24.
+// The `keelson` command: hands over to services/cli.
 "use strict";
 
 const { ensureDependencies } = require("./toolchain.cjs");

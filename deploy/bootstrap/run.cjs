@@ -1,4 +1,4 @@
-// What `npm start`, `npm test` and `npm run …` do, from a fresh clone on any Node from 18 on.
+// What `npm start`, `npm test` and `npm run …` do, from a fresh clone.
 "use strict";
 
 const { spawnSync } = require("node:child_process");
@@ -19,7 +19,6 @@ const {
   environment,
   fail,
   install,
-  nodeBinary,
   root,
   say,
 } = require("./toolchain.cjs");
@@ -27,7 +26,7 @@ const {
 const asksForHelp = (args) => args.some((word) => /^--?h(elp)?$/.test(word));
 
 const buildPackage = () =>
-  handOver(nodeBinary(), [join(root, "deploy/package/main.ts"), "--npm"], { env: environment(), cwd: root });
+  handOver(process.execPath, [join(root, "deploy/package/main.ts"), "--npm"], { env: environment(), cwd: root });
 
 const commands = {
   start: (args) => {
@@ -38,18 +37,21 @@ const commands = {
   },
   test: (args) => {
     ensureTestPrograms((process.env.KEELSON_TESTS || "quick") !== "quick" || /^(true|1)$/i.test(process.env.CI ?? ""));
-    handOver(nodeBinary(), [join(root, "test/run.ts"), ...args], { env: compiledOnce(), cwd: root });
+    handOver(process.execPath, [join(root, "test/run.ts"), ...args], { env: compiledOnce(), cwd: root });
   },
   unit: (args) =>
     handOver("vitest", [...(args.includes("--watch") ? [] : ["run"]), ...args], { env: environment(), cwd: root }),
   nightly: (args) => {
     if (args.includes("--release")) return commands.release(args.filter((word) => word !== "--release"));
     if (!asksForHelp(args) && !args.includes("--dry-run")) ensureNightlyPrograms();
-    handOver(nodeBinary(), [join(root, "test/runners/nightly/main.ts"), ...args], { env: compiledOnce(), cwd: root });
+    handOver(process.execPath, [join(root, "test/runners/nightly/main.ts"), ...args], {
+      env: compiledOnce(),
+      cwd: root,
+    });
   },
   release: (args) => {
     if (!asksForHelp(args) && !args.includes("--dry-run")) ensureReleasePrograms();
-    handOver(nodeBinary(), [join(root, "test/runners/nightly/release/main.ts"), ...args], {
+    handOver(process.execPath, [join(root, "test/runners/nightly/release/main.ts"), ...args], {
       env: compiledOnce(),
       cwd: root,
     });
@@ -65,39 +67,43 @@ const commands = {
   },
   gen: () => {
     if (!ensureTool("protoc", "protobuf-compiler")) fail("protoc is missing: install it and run again");
-    handOver(nodeBinary(), [join(root, "libs/platform/wire/gen/main.ts")], { env: environment(), cwd: root });
+    handOver(process.execPath, [join(root, "libs/platform/wire/gen/main.ts")], { env: environment(), cwd: root });
   },
-  docs: () => handOver(nodeBinary(), [join(root, "test/static/docs/main.ts")], { env: environment(), cwd: root }),
+  docs: () => handOver(process.execPath, [join(root, "test/static/docs/main.ts")], { env: environment(), cwd: root }),
   e2e: (args) =>
     handOver("vitest", ["run", "--config", "test/e2e/vitest.config.ts", ...args], { env: compiledOnce(), cwd: root }),
   conformance: (args) => {
     if (!process.env.KUBECONFIG && !args.includes("--list")) ensureClusterPrograms([]);
     if (!ensureTool("kubectl", "kubernetes-client"))
       say("kubectl is missing: tests that run commands in pods will fail");
-    handOver(nodeBinary(), [join(root, "test/interop/conformance/main.ts"), ...args], {
+    handOver(process.execPath, [join(root, "test/interop/conformance/main.ts"), ...args], {
       env: environment(),
       cwd: root,
     });
   },
   machines: (args) => {
     if (args[0] === "up") ensureClusterPrograms([]);
-    handOver(nodeBinary(), [join(root, "test/fixtures/machines/main.ts"), ...args], { env: environment(), cwd: root });
+    handOver(process.execPath, [join(root, "test/fixtures/machines/main.ts"), ...args], {
+      env: environment(),
+      cwd: root,
+    });
   },
   vm: (args) => {
     if (!asksForHelp(args)) ensureVmPrograms();
-    handOver(nodeBinary(), [join(root, "test/interop/vm/main.ts"), ...args], { env: environment(), cwd: root });
+    handOver(process.execPath, [join(root, "test/interop/vm/main.ts"), ...args], { env: environment(), cwd: root });
   },
   platforms: (args) => {
-    if (!install(["mmdebstrap", "iproute2", "qemu-user", "libstdc++6-arm64-cross"])) fail("this needs root on Debian");
-    handOver(nodeBinary(), [join(root, "test/interop/platforms/main.ts"), ...args], { env: environment() });
+    if (!install(["mmdebstrap", "iproute2", "qemu-user", "libstdc++6-arm64-cross", "libatomic1-arm64-cross"]))
+      fail("this needs root on Debian");
+    handOver(process.execPath, [join(root, "test/interop/platforms/main.ts"), ...args], { env: environment() });
   },
   "plan-parity": (args) => {
     ensureFromCondaForge("kube-apiserver");
-    handOver(nodeBinary(), [join(root, "test/plan/main.ts"), ...args], { env: environment(), cwd: root });
+    handOver(process.execPath, [join(root, "test/plan/main.ts"), ...args], { env: environment(), cwd: root });
   },
   recording: (args) => {
     for (const program of ["kube-apiserver", "kubelet"]) ensureFromCondaForge(program);
-    handOver(nodeBinary(), [join(root, "test/judges/history/recording/main.ts"), ...args], {
+    handOver(process.execPath, [join(root, "test/judges/history/recording/main.ts"), ...args], {
       env: environment(),
       cwd: root,
     });
@@ -105,7 +111,10 @@ const commands = {
   operators: (args) => {
     if (!process.env.KUBECONFIG) ensureClusterPrograms(["--runtime=hollow"]);
     if (!ensureTool("kubectl", "kubernetes-client")) fail("kubectl is missing, and nothing can be proved without it");
-    handOver(nodeBinary(), [join(root, "test/interop/operators/main.ts"), ...args], { env: environment(), cwd: root });
+    handOver(process.execPath, [join(root, "test/interop/operators/main.ts"), ...args], {
+      env: environment(),
+      cwd: root,
+    });
   },
   chaos: (args) => {
     const tools = [
@@ -117,18 +126,18 @@ const commands = {
     for (const [tool, debianPackage] of args[0] === "list" ? [] : tools) {
       if (!ensureTool(tool, debianPackage)) say(`${tool} is missing: scenarios that need it are skipped`);
     }
-    handOver(nodeBinary(), [join(root, "chaos/run.ts"), ...args], { env: environment(), cwd: root });
+    handOver(process.execPath, [join(root, "chaos/run.ts"), ...args], { env: environment(), cwd: root });
   },
   // `npm run sim -- planted …` hunts planted bugs instead.
   sim: ([first, ...rest]) => {
     const planted = first === "planted";
     const script = join(root, `test/sim/${planted ? "planted/" : ""}main.ts`);
     const args = planted || first === undefined ? rest : [first, ...rest];
-    handOver(nodeBinary(), [script, ...args], { env: compiledOnce(), cwd: root });
+    handOver(process.execPath, [script, ...args], { env: compiledOnce(), cwd: root });
   },
   parity: (args) => {
     if (!ensureTool("etcd", "etcd-server")) say("etcd is missing: there is nothing to compare with");
-    handOver(nodeBinary(), [join(root, "test/parity/main.ts"), ...args], { env: environment(), cwd: root });
+    handOver(process.execPath, [join(root, "test/parity/main.ts"), ...args], { env: environment(), cwd: root });
   },
   package: () => buildPackage(),
   // npm runs this after every installation of the checkout's dependencies. It sets the variable only if the checkout is its
@@ -136,16 +145,18 @@ const commands = {
   "package-clone": () => {
     if (process.env._PACOTE_NO_PREPARE_) buildPackage();
   },
-  deb: (args) => handOver(nodeBinary(), [join(root, "deploy/package/debian/main.ts"), ...args], { env: environment() }),
+  deb: (args) =>
+    handOver(process.execPath, [join(root, "deploy/package/debian/main.ts"), ...args], { env: environment() }),
   images: (args) =>
-    handOver(nodeBinary(), [join(root, "deploy/package/images/main.ts"), ...args], { env: environment() }),
+    handOver(process.execPath, [join(root, "deploy/package/images/main.ts"), ...args], { env: environment() }),
   compat: (args) =>
-    handOver(nodeBinary(), [join(root, "test/compat/main.ts"), ...args], { env: environment(), cwd: root }),
+    handOver(process.execPath, [join(root, "test/compat/main.ts"), ...args], { env: environment(), cwd: root }),
   abuse: (args) =>
-    handOver(nodeBinary(), [join(root, "test/judges/abuse/main.ts"), ...args], { env: environment(), cwd: root }),
-  soak: (args) => handOver(nodeBinary(), [join(root, "test/soak/main.ts"), ...args], { env: environment(), cwd: root }),
+    handOver(process.execPath, [join(root, "test/judges/abuse/main.ts"), ...args], { env: environment(), cwd: root }),
+  soak: (args) =>
+    handOver(process.execPath, [join(root, "test/soak/main.ts"), ...args], { env: environment(), cwd: root }),
   bench: (args) =>
-    handOver(nodeBinary(), [join(root, "test/bench/main.ts"), ...args], { env: environment(), cwd: root }),
+    handOver(process.execPath, [join(root, "test/bench/main.ts"), ...args], { env: environment(), cwd: root }),
 };
 
 const [name, ...args] = process.argv.slice(2);

@@ -1,4 +1,4 @@
-// One service by itself, as `keelson-store` and the other programs start it: under Node 24, in this process.
+// One service by itself, as `keelson-store` and the other programs start it: in this process.
 "use strict";
 
 const { join } = require("node:path");

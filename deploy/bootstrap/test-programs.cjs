@@ -62,16 +62,14 @@ const virtualMachines = {
 
 /** Commands that Debian lacks or has in too old a version, and their packages in conda-forge. `weed` is S3-compatible storage. */
 const condaForge = {
-  // Debian 12 has Go 1.19, and the `go.mod` files below test/ ask for 1.26.
-  go: "go-nocgo=1.26",
+  // Debian 12 has Go 1.19, and the `go.mod` files below test/ ask for 1.27.
+  go: "go-nocgo=1.27",
   grpcurl: "grpcurl=1.9",
   helm: "kubernetes-helm=4.2",
   "kube-apiserver": "kubernetes-server=1.34",
   kubelet: "kubernetes-node=1.34",
   weed: "seaweedfs=4.18",
 };
-
-const newestNodeVersion = "26.15.1";
 
 /** `isComplete`: for every test, not only those of a plain `npm test`. */
 function ensureTestPrograms(isComplete) {
@@ -82,7 +80,6 @@ function ensureTestPrograms(isComplete) {
   ensureFromCondaForge("weed");
   ensureFromCondaForge("grpcurl");
   ensurePythonGrpc();
-  ensureNewestNode();
   ensureMetricsDatabase();
 }
 
@@ -114,17 +111,6 @@ function ensurePythonGrpc() {
   if (spawnSync("/usr/bin/python3", ["-c", "import grpc, grpc_tools.protoc"]).status === 0) return;
   if (!install(["python3-grpcio", "python3-grpc-tools", "python3-protobuf", "python3-pkg-resources"]))
     say("Python's gRPC tools are missing; their test will be skipped");
-}
-
-/** The manual accepts every Node.js from 24 on, so test/e2e/newest-node.test.ts starts a cluster on this one. */
-function ensureNewestNode() {
-  const name = `node-${process.platform}-${process.arch}`;
-  const prefix = `${root}/.cache/newest-node`;
-  const manifest = `${prefix}/node_modules/${name}/package.json`;
-  if (existsSync(manifest) && require(manifest).version === newestNodeVersion) return;
-  const flags = ["--no-save", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error", `--prefix=${prefix}`];
-  if (spawnSync("npm", ["install", ...flags, `${name}@${newestNodeVersion}`], { stdio: ["ignore", 2, 2] }).status !== 0)
-    say(`Node.js ${newestNodeVersion} could not be installed; its test will be skipped`);
 }
 
 /** Unpacked away from the PATH, or every test's cluster would start it. test/e2e/open-ports.test.ts uses it. */

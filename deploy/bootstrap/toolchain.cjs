@@ -1,17 +1,15 @@
-// Runs on any Node from 18 on, with nothing installed: brings dependencies and Node 24, and finds the tools that
-// the cluster and the tests use. Everything after it is TypeScript.
+// Runs with nothing installed: brings the dependencies, and finds the tools that the cluster and the tests use.
+// Everything after it is TypeScript. An older Node.js must be able to parse this folder, to say that it is too old.
 "use strict";
 
 const { spawnSync } = require("node:child_process");
 const { createHash } = require("node:crypto");
 const { existsSync, readFileSync, statSync, writeFileSync } = require("node:fs");
-const { delimiter, join, resolve } = require("node:path");
+const { delimiter, dirname, join, resolve } = require("node:path");
 
 const root = resolve(__dirname, "../..");
 const stamp = join(root, "node_modules", ".keelson-lock");
-const wantedNodeMajor = 24;
-/** The official builds of that Node need glibc 2.28. */
-const glibcMinorMin = 28;
+const nodeMajorMin = 26;
 /** Programs for tests that Debian does not package. */
 const toolsFolder = join(root, ".cache/tools");
 
@@ -30,8 +28,10 @@ const serviceUnits = {
 /** An installed package has built JavaScript and all that it needs; a checkout runs its sources. */
 const isCheckout = existsSync(join(root, "services"));
 
-/** Installs dependencies when node_modules is missing or older than the lock file. */
+/** Checks the version of Node.js, and installs dependencies when node_modules is missing or older than the lock file. */
 function ensureDependencies() {
+  if (Number.parseInt(process.versions.node, 10) < nodeMajorMin)
+    fail(`Node.js ${nodeMajorMin} or later is needed, and ${process.execPath} is ${process.versions.node}`);
   if (!isCheckout) return requireBuilt();
   if (process.platform === "win32")
     fail("a checkout cannot be run or packed on Windows: install a release's package file, or run npm pack in WSL");
@@ -68,42 +68,6 @@ function requireBuilt() {
 function installedByHand() {
   const note = join(root, "node_modules", ".package-lock.json");
   return existsSync(note) && statSync(note).mtimeMs >= statSync(join(root, "package-lock.json")).mtimeMs;
-}
-
-/** Path of a Node 24 binary: this process' own, or else the one that the checkout or the package brings. */
-function nodeBinary() {
-  if (Number(process.versions.node.split(".")[0]) >= wantedNodeMajor) return process.execPath;
-  const platform = `${process.platform}-${process.arch}`;
-  if (process.platform === "linux" && !hasGlibcForNode())
-    fail(
-      `Node ${wantedNodeMajor} is needed, and Keelson's own runs only on glibc 2.${glibcMinorMin} or later; install this system's, as in the image node:${wantedNodeMajor}-alpine`,
-    );
-  const found = isCheckout ? nodeFromNpm(platform) : nodeFromPackage();
-  return found ?? fail(`Node ${wantedNodeMajor} is needed on ${platform}; install it and run again`);
-}
-
-/** False with musl, as on Alpine. The mapped files say it faster than `process.report` does. */
-function hasGlibcForNode() {
-  const maps = existsSync("/proc/self/maps") ? readFileSync("/proc/self/maps", "utf8") : "";
-  // Since 2.34, the file's name has no version.
-  const [, minor = glibcMinorMin] = /\/libc-2\.(\d+)\.so/.exec(maps) ?? [];
-  return !maps.includes("/ld-musl-") && Number(minor) >= glibcMinorMin;
-}
-
-function nodeFromNpm(platform) {
-  const folders = require.resolve.paths("node") ?? [];
-  return folders.map((folder) => join(folder, `node-${platform}`, "bin", "node")).find((path) => existsSync(path));
-}
-
-function nodeFromPackage() {
-  try {
-    return require("./packed-node.cjs").unpackedNode(join(root, "dist/node"));
-  } catch (error) {
-    const advice = `install Node ${wantedNodeMajor}, or set XDG_DATA_HOME to a writable folder`;
-    return fail(
-      `Node ${process.versions.node} is too old, and the package's own cannot be unpacked (${error.message}); ${advice}`,
-    );
-  }
 }
 
 function onPath(command) {
@@ -179,16 +143,16 @@ function withoutStarting(units, installPackages) {
 
 /** Environment for the product's commands. They run the user's programs, so the user's PATH comes first. */
 function userEnvironment() {
-  const fallbacks = [join(nodeBinary(), ".."), ...(isCheckout ? [join(toolsFolder, "bin")] : [])];
+  const fallbacks = [dirname(process.execPath), ...(isCheckout ? [join(toolsFolder, "bin")] : [])];
   const PATH = [process.env.PATH, ...fallbacks].filter(Boolean).join(delimiter);
   // Otherwise Windows looks for every program in the current folder first.
   const windows = process.platform === "win32" ? { NoDefaultCurrentDirectoryInExePath: "1" } : {};
   return { ...process.env, ...windows, PATH };
 }
 
-/** Environment for the checkout's scripts: Node 24 and the packages' binaries first on PATH. */
+/** Environment for the checkout's scripts: this Node.js and the packages' binaries first on PATH. */
 function environment() {
-  const directories = [join(nodeBinary(), ".."), join(root, "node_modules", ".bin")];
+  const directories = [dirname(process.execPath), join(root, "node_modules", ".bin")];
   const tools = isCheckout ? [join(toolsFolder, "bin")] : [];
   return { ...process.env, PATH: [...directories, process.env.PATH ?? "", ...tools].join(delimiter) };
 }
@@ -212,7 +176,6 @@ module.exports = {
   fail,
   install,
   isCheckout,
-  nodeBinary,
   onPath,
   root,
   say,

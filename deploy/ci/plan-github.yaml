@@ -12,7 +12,7 @@ jobs:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/setup-node@v4
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm install --global "${{ vars.KEELSON_PACKAGE }}"
       - uses: actions/checkout@v4
         with: { persist-credentials: false }

@@ -3,8 +3,8 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { isCallExpression, type Node, type SourceFile } from "typescript/unstable/ast";
-import { API, type Checker, SymbolFlags } from "typescript/unstable/sync";
+import { isCallExpression, type Node, type SourceFile } from "typescript/ast";
+import { API, type Checker, SymbolFlags } from "typescript/sync";
 import { must } from "@keelson/base";
 import { linesOfType } from "./type-lines.ts";
 
@@ -30,7 +30,7 @@ export function shapesOf(root: string, { libraries, commands }: ShapeSources = s
   writeFileSync(config, JSON.stringify({ extends: join(own, "tsconfig/base.json"), compilerOptions, files }));
   const api = new API({ cwd: root });
   try {
-    const project = api.updateSnapshot({ openProjects: [config] }).getProject(config);
+    const project = api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config);
     const { program, checker } = must(project, "the compiler opens the project");
     const source = (file: string): SourceFile => must(program.getSourceFile(join(root, file)), `${file} is compiled`);
     return [

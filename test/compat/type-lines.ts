@@ -1,6 +1,6 @@
 // Flattens a type into lines of which a compatible change loses none. Of a value that users pass, the lines say what is taken and
 // which fields are required. Of a value that they get, the lines say what kind each field has, and whether it is always there.
-import { type Checker, SignatureKind, SymbolFlags, type Type, TypeFlags } from "typescript/unstable/sync";
+import { type Checker, SignatureKind, SymbolFlags, type Type, TypeFlags } from "typescript/sync";
 import { must } from "@keelson/base";
 
 type Place = {

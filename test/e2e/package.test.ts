@@ -48,7 +48,7 @@ async function checkDashboard(program: string, env: Record<string, string>): Pro
   }
 }
 
-/** The megabytes that an installation may take where the system has Node.js 24. */
+/** The megabytes that an installation may take. */
 const installedMbMax = 120;
 const prefix = join(home, "prefix");
 const packageFolder = join(prefix, "lib/node_modules/keelson");
@@ -67,7 +67,6 @@ test("the package file installs without warnings, within its size, and with ever
   });
   expect(versions).toContain(`kubectl-keelson: keelson ${productVersion}`);
   expect(versions.filter((line) => /^(?:kubectl-)?(\S+): \1 (\S+)$/.exec(line)?.[2] !== productVersion)).toEqual([]);
-  expect(globSync("dist/node/node", { cwd: packageFolder }), "the system's Node.js is used").toEqual([]);
 
   const libraries = `import { connect } from "keelson/client"; import { startCluster } from "keelson/testing";
     import { follow } from "keelson/feed";
@@ -107,16 +106,6 @@ test("the types of the package's libraries are complete", async () => {
   const types = ["--types", "node", "--typeRoots", join(repository, "node_modules/@types")];
   const tsc = ["-C", project, "tsc", "--noEmit", "--strict", "--module", "nodenext", ...types, "user.mts"];
   expect(await runCommand("env", tsc)).toEqual({ code: 0, out: "", err: "" });
-});
-
-test("under an older Node.js, the package unpacks its own and runs on that", () => {
-  const older = join(home, "older.cjs");
-  writeFileSync(older, 'Object.defineProperty(process.versions, "node", { value: "18.0.0" });\n');
-  const words = ["--require", older, join(prefix, "bin/keelson"), "--version"];
-  // Without a PATH, neither npm nor another Node.js can help.
-  const said = execFileSync(process.execPath, words, { env: { HOME: home }, encoding: "utf8" });
-  expect(said).toBe(`keelson ${productVersion}\n`);
-  expect(execFileSync(join(packageFolder, "dist/node/node"), ["--version"], { encoding: "utf8" })).toMatch(/^v24\./);
 });
 
 test.skipIf(!onPath("dpkg-deb"))(

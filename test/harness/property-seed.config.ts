@@ -1,5 +1,5 @@
 // Runs before each test file. A property test that names no seed gets this one, so that CI gives the same result each time.
 // The nightly part `fuzzing` runs all property tests with fresh seeds.
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 fc.configureGlobal({ seed: 1 });

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `keelson-apiserver`, on any Node from 18 on.
+// `keelson-apiserver`.
 "use strict";
 
 require("../service.cjs").run("apiserver");

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `keelson-cloud-controller-manager`, on any Node from 18 on.
+// `keelson-cloud-controller-manager`.
 "use strict";
 
 require("../service.cjs").run("cloud-controller-manager");

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `keelson-controller-manager`, on any Node from 18 on.
+// `keelson-controller-manager`.
 "use strict";
 
 require("../service.cjs").run("controller-manager");

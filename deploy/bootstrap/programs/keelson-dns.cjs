@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `keelson-dns`, on any Node from 18 on.
+// `keelson-dns`.
 "use strict";
 
 require("../service.cjs").run("dns");

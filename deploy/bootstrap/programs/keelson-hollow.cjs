@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `keelson-hollow`, on any Node from 18 on.
+// `keelson-hollow`.
 "use strict";
 
 require("../service.cjs").run("hollow");

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `keelson-ingress`, on any Node from 18 on.
+// `keelson-ingress`.
 "use strict";
 
 require("../service.cjs").run("ingress");

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `keelson-kubelet`, on any Node from 18 on.
+// `keelson-kubelet`.
 "use strict";
 
 require("../service.cjs").run("kubelet");

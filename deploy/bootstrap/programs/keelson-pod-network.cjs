@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `keelson-pod-network`, on any Node from 18 on.
+// `keelson-pod-network`.
 "use strict";
 
 require("../service.cjs").run("pod-network");

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `keelson-proxy`, on any Node from 18 on.
+// `keelson-proxy`.
 "use strict";
 
 require("../service.cjs").run("kube-proxy");

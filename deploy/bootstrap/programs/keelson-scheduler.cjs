@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `keelson-scheduler`, on any Node from 18 on.
+// `keelson-scheduler`.
 "use strict";
 
 require("../service.cjs").run("scheduler");

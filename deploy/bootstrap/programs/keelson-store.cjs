@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// `keelson-store`, on any Node from 18 on.
+// `keelson-store`.
 "use strict";
 
 require("../service.cjs").run("store");

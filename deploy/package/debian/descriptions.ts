@@ -22,7 +22,7 @@ Version: ${version}
 Architecture: ${architecture}
 Maintainer: ${maintainer}
 Installed-Size: ${kibibytes}
-Depends: adduser, libc6 (>= ${libraries.glibc}), libgcc-s1, libstdc++6 (>= ${libraries.gcc})
+Depends: adduser, libatomic1, libc6 (>= ${libraries.glibc}), libgcc-s1, libstdc++6 (>= ${libraries.gcc})
 Recommends: ${[...node, "nats-server"].sort().join(", ")}
 Suggests: etcd-client, kubernetes-client, nfs-common, wireguard-tools
 Section: admin

@@ -11,7 +11,7 @@ import type { Clock, DatagramPeer, Datagrams } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { silentTelemetry } from "@keelson/sim";
 import packet, { type DecodedPacket, type RecordType } from "dns-packet";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { parseDnsConfig } from "./config.ts";
 import { createDnsService } from "./service.ts";
@@ -142,7 +142,7 @@ test("odd clients cost only their own query", { timeout: 120_000 }, async () => 
   await once(sink.bind(0, host), "listening");
   onTestFinished(() => void sink.close());
   await fc.assert(
-    fc.asyncProperty(fc.array(query, { maxLength: 3 }), damage, ending, async (queries, framing, end) => {
+    fc.property(fc.array(query, { maxLength: 3 }), damage, ending, async (queries, framing, end) => {
       // A sender that wants no reply may use port 0 (RFC 768).
       for (const bytes of queries)
         for (const port of [0, sink.address().port]) rig.deliver(bytes, { address: host, port });
@@ -162,7 +162,7 @@ test("every query gets a response, whatever the upstream server sends", { timeou
   const rig = await startRig();
   let queries = 0;
   await fc.assert(
-    fc.asyncProperty(damage, fc.boolean(), fc.boolean(), async (harm, isTruncating, isAlias) => {
+    fc.property(damage, fc.boolean(), fc.boolean(), async (harm, isTruncating, isAlias) => {
       Object.assign(rig.upstream, { damage: harm, isTruncating });
       const query = queryFor(isAlias ? "out.default.svc.cluster.local" : `${++queries}.test`);
       for (const skippedMs of [31_000, 1_000]) {

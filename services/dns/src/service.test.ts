@@ -129,7 +129,7 @@ test("an answer that is cut is fetched whole over TCP, and given so to those who
     answers: data.map((address) => ({ type: "A", name, ttl: 60, data: address })),
   });
   const stream = createServer((socket) => {
-    socket.once("data", (bytes) => {
+    socket.once("data", (bytes: Buffer) => {
       const { id = 0, questions = [] } = packet.streamDecode(bytes);
       socket.end(packet.streamEncode({ ...answers(questions[0]?.name ?? "", whole), type: "response", id }));
     });

@@ -1,6 +1,6 @@
 // Generates what an odd but possible HTTP server sends, and plays it on a socket.
 import type { Socket } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 export type Answer = {
   /** Latin-1, one write each. */

@@ -1,7 +1,7 @@
 // The server of http2.ts, in a process of its own: one handler behind the API server's HTTP adapter, or behind node:http2's
 // stream API, which is the cheaper of Node's two.
 import { once } from "node:events";
-import { createSecureServer } from "node:http2";
+import { createSecureServer, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { createNodeHttpServer } from "@keelson/adapters/http";
 import type { TlsMaterial } from "@keelson/ports";
@@ -23,7 +23,7 @@ async function listenOnOurs(tls: TlsMaterial): Promise<string> {
 
 async function listenOnNodes(tls: TlsMaterial): Promise<string> {
   const server = createSecureServer({ cert: tls.certificate, key: tls.key }).listen(0, "127.0.0.1");
-  server.on("stream", (stream, request) => {
+  server.on("stream", (stream: ServerHttp2Stream, request) => {
     const answer = (): void => {
       stream.respond({ ":status": 200, ...headers });
       stream.end(object);

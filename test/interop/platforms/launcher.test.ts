@@ -18,14 +18,9 @@ test("a command finds the user's programs before those beside Node.js", () => {
   expect(stdout).toMatch(/^\/venv\/bin:\/usr\/bin:/);
 });
 
-test.for(["/lib/ld-musl-x86_64.so.1", "/usr/lib64/libc-2.17.so"])(
-  "an old Node.js on %s gets none that cannot run",
-  (libc) => {
-    const { status, stderr } = run(`Object.defineProperty(process, "versions", { value: { node: "20.0.0" } });
-    const fs = require("node:fs"), { readFileSync } = fs;
-    fs.readFileSync = (path, ...rest) => (path === "/proc/self/maps" ? "${libc}" : readFileSync(path, ...rest));
-    require("./toolchain.cjs").nodeBinary();`);
-    expect(status).toBe(1);
-    expect(stderr).toContain("runs only on glibc 2.28 or later");
-  },
-);
+test("an older Node.js is refused with its version", () => {
+  const { status, stderr } = run(`Object.defineProperty(process, "versions", { value: { node: "24.21.0" } });
+    require("./keelson.cjs");`);
+  expect(status).toBe(1);
+  expect(stderr).toMatch(/^keelson: Node.js 26 or later is needed, and \S+ is 24.21.0\n$/);
+});

@@ -63,7 +63,7 @@ function passes(folder: string, { npmFlags, script }: Target): boolean {
   return spawnSync("unshare", [...isolated, `ip link set lo up\n${script(folder)}`], options).status === 0;
 }
 
-/** Node.js 24 needs wine 10, which Debian 13 has. LMDB cannot open a database under it, so the store runs on Linux. */
+/** Node.js needs wine 10, which Debian 13 has. LMDB cannot open a database under it, so the store runs on Linux. */
 function underWine(folder: string): string {
   const root = join(cache, "wine");
   if (!existsSync(root)) {

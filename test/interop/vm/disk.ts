@@ -17,7 +17,7 @@ export type BaseDisk = {
 const suite = "trixie";
 const diskSize = "8G";
 const serverPackages = `linux-image-amd64 systemd-sysv systemd-resolved dbus udev apparmor ufw nftables openssh-server
-  ca-certificates curl iproute2 procps adduser nats-server nfs-common nfs-kernel-server`.split(/\s+/);
+  ca-certificates curl iproute2 procps adduser libatomic1 nats-server nfs-common nfs-kernel-server`.split(/\s+/);
 const packages = [...serverPackages, ...Object.values(nodePrograms)].join(" ");
 
 /** A changed recipe, which is this file, makes a new disk. */

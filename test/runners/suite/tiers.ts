@@ -81,9 +81,7 @@ export const groups: readonly Group[] = [
   {
     name: "tools",
     tier: "ci",
-    include: [
-      "test/e2e/{continuous-backup,custom-resources,history,kubectl,mcp,newest-node,secret-marker,trace}.test.ts",
-    ],
+    include: ["test/e2e/{continuous-backup,custom-resources,history,kubectl,mcp,secret-marker,trace}.test.ts"],
     batch: "clusters",
   },
   // Every command of etcdctl, backups, and a sample of the comparison with etcd.

@@ -1,5 +1,5 @@
 // Proves that cursors survive their text form, and that an event's head is found whatever its strings contain.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { formatCursor, parseCursor } from "./cursor.ts";
 import { eventLine } from "./feed.ts";
@@ -14,11 +14,11 @@ const positions = fc.record({
   key: fc.uint8Array(),
 });
 
-test("a cursor reads back as its position, and needs no escaping in a URL", () => {
+test("a cursor reads back as its position, and needs no escaping in a URL", async () => {
   const property = fc.property(positions, (position) => {
     expect(parseCursor(encodeURIComponent(formatCursor(position)))).toEqual(position);
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 test("the stored format stays readable, and other text is no cursor", () => {
@@ -28,11 +28,11 @@ test("the stored format stays readable, and other text is no cursor", () => {
     expect(parseCursor(text)).toBeUndefined();
 });
 
-test("the head of a line is everything but its objects", () => {
+test("the head of a line is everything but its objects", async () => {
   const keys = fc.string({ unit: fc.constantFrom(',"before":', ',"after":', "\\", '"', ",", "}", "after") });
   const property = fc.property(positions, keys, (position, key) => {
     const line = eventLine("update", position, { key, before: { key, after: 1 }, after: { key } });
     expect(parseEventHead(line)).toEqual(JSON.parse(eventLine("update", position, { key })));
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });

@@ -1,6 +1,6 @@
 // The shape of an answer: identities, order, traces, what is not known, and that no input makes the model throw.
 import { isJsonObject, isList, type JsonValue, objectAt } from "@keelson/api";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { builtinRef, displayName } from "./cluster/object-ref.ts";
 import { diagnose } from "./diagnose.ts";
@@ -148,7 +148,7 @@ test("a stripped Secret has no value, also not in kubectl's copy of it, and stri
   expect(first).toBe(second);
 });
 
-test("a custom resource may have anything in any field", () => {
+test("a custom resource may have anything in any field", async () => {
   const definition = object("CustomResourceDefinition", "widgets.example.com", {
     spec: { group: "example.com", names: { plural: "widgets", kind: "Widget" }, scope: "Namespaced" },
   });
@@ -159,7 +159,7 @@ test("a custom resource may have anything in any field", () => {
     status: condition("Ready", "False", { message: "no" }),
   });
   const background = [definition, app("web", crashing), warning("Pod/web-1-0", "BackOff", "again")];
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.nat(), { maxLength: 5 }),
       fc.jsonValue(),

@@ -1,5 +1,5 @@
 // Credentials are masked wherever programs usually print them, and the messages of Kubernetes stay whole.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { presentable } from "./text.ts";
 
@@ -21,8 +21,8 @@ const places = [
   "-----BEGIN RSA PRIVATE KEY-----\n#",
 ];
 
-test.each(places)("the credential in %j is masked", (place) => {
-  fc.assert(
+test.each(places)("the credential in %j is masked", async (place) => {
+  await fc.assert(
     fc.property(
       fc.stringMatching(/^Zq[A-Za-z0-9+_.-]{6,30}$/),
       fc.integer({ min: 0, max: 1_000 }),

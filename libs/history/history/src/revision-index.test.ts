@@ -1,6 +1,6 @@
 // Proves the index against a plain list of changes, across pages and compactions, and how WHEN is resolved with it.
 import { createPrng, utf8 } from "@keelson/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { RevisionIndex } from "./revision-index.ts";
 import { parseMoment, resolveWhen } from "./when.ts";
@@ -178,7 +178,7 @@ test("any other text is rejected by name, and never gives an invalid time", asyn
   for (const when of ["14", "nosuchtag", "-5m", "2026-13-01", "2026-02-30", "25:00", "#", ""])
     await expect(resolveWhen(contextOf(10), when)).rejects.toMatchObject({ code: "history.bad-request" });
   const text = fc.oneof(fc.string(), fc.stringMatching(/^[\d.:TZdhms +-]{0,30}$/));
-  fc.assert(
+  await fc.assert(
     fc.property(text, (when) => !Number.isNaN(new Date(parseMoment(when, 1e12) ?? 0).getTime())),
     { seed: 30, numRuns: 2_000 },
   );

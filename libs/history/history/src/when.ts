@@ -103,18 +103,16 @@ export function parseMoment(text: string, nowMs: number): number | undefined {
 function asIsoTime(text: string): string {
   const dated = (year: string, month: string, day: string): string =>
     `${year}-${String(months.indexOf(month) + 1).padStart(2, "0")}-${day.padStart(2, "0")}`;
-  return (
-    text
-      // Go repeats the offset as a name, and may add its monotonic clock: 2026-01-31 13:00:00 +0100 CET m=+0.01
-      .replace(/( [+-]\d{4}) (?:[A-Z]{3,5}|[+-]\d\d(?:\d\d)?)(?: M=[+-][\d.]+)?$/, "$1")
-      // RFC 1123: Sat, 31 Jan 2026 12:00:00 +0000
-      .replace(/^[A-Z]{3}, (\d\d?) ([A-Z]{3}) (\d{4})/, (_, day, month, year) => dated(year, month, day))
-      // The command date: Sat Jan 31 12:00:00 UTC 2026
-      .replace(
-        /^[A-Z]{3} ([A-Z]{3}) +(\d\d?) (\S+ \S+) (\d{4})$/,
-        (_, month, day, time, year) => `${dated(year, month, day)} ${time}`,
-      )
-  );
+  return text
+    // Go repeats the offset as a name, and may add its monotonic clock: 2026-01-31 13:00:00 +0100 CET m=+0.01
+    .replace(/( [+-]\d{4}) (?:[A-Z]{3,5}|[+-]\d\d(?:\d\d)?)(?: M=[+-][\d.]+)?$/, "$1")
+    // RFC 1123: Sat, 31 Jan 2026 12:00:00 +0000
+    .replace(/^[A-Z]{3}, (\d\d?) ([A-Z]{3}) (\d{4})/, (_, day, month, year) => dated(year, month, day))
+    // The command date: Sat Jan 31 12:00:00 UTC 2026
+    .replace(
+      /^[A-Z]{3} ([A-Z]{3}) +(\d\d?) (\S+ \S+) (\d{4})$/,
+      (_, month, day, time, year) => `${dated(year, month, day)} ${time}`,
+    );
 }
 
 /** Rewrites `an hour and 10 minutes ago` as `1h10m`. */

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { readBackup, writeArchive } from "./archive.ts";
 import { headerBytes, tagBytes } from "./encryption.ts";
@@ -49,26 +49,21 @@ test("any snapshot comes back, however the streams are cut", async () => {
     fc.integer({ min: -38, max: -34 }).map((near) => 2 * chunkBytes + near),
   );
   const sizes = fc.integer({ min: 500, max: 200_000 });
-  const property = fc.asyncProperty(
-    lengths,
-    sizes,
-    fc.constantFrom(manifest, undefined),
-    async (length, size, carried) => {
-      const snapshot = snapshotOf(length);
-      const pieces: Uint8Array[] = [];
-      const onSnapshot = (bytes: Uint8Array): Promise<void> => Promise.resolve(void pieces.push(bytes));
-      const stored = await write(snapshot, carried, size);
-      expect(await readBackup(inPieces(stored, size), { name: "b", passphrase, onSnapshot })).toEqual(carried);
-      expect(Buffer.concat(pieces).equals(snapshot)).toBe(true);
-      expect(stored.includes("secret key") || stored.includes("snapshot")).toBe(false);
-    },
-  );
+  const property = fc.property(lengths, sizes, fc.constantFrom(manifest, undefined), async (length, size, carried) => {
+    const snapshot = snapshotOf(length);
+    const pieces: Uint8Array[] = [];
+    const onSnapshot = (bytes: Uint8Array): Promise<void> => Promise.resolve(void pieces.push(bytes));
+    const stored = await write(snapshot, carried, size);
+    expect(await readBackup(inPieces(stored, size), { name: "b", passphrase, onSnapshot })).toEqual(carried);
+    expect(Buffer.concat(pieces).equals(snapshot)).toBe(true);
+    expect(stored.includes("secret key") || stored.includes("snapshot")).toBe(false);
+  });
   await fc.assert(property, runs);
 });
 
 test("a flipped bit is damage", async () => {
   const places = fc.oneof(fc.nat(headerBytes), fc.nat(sample.length - 1));
-  const property = fc.asyncProperty(places, fc.nat(7), async (place, bit) => {
+  const property = fc.property(places, fc.nat(7), async (place, bit) => {
     const changed = Buffer.from(sample);
     changed.writeUInt8(changed.readUInt8(place) ^ (1 << bit), place);
     await expect(readBackup(inPieces(changed, 7000), { name: "b", passphrase })).rejects.toMatchObject(damage);
@@ -80,7 +75,7 @@ test("truncation is damage, also between chunks", async () => {
   const boundaries = fc.nat(3).map((count) => headerBytes + count * stride);
   const lengths = fc.oneof(boundaries, fc.integer({ min: 14, max: sample.length - 1 }));
   await fc.assert(
-    fc.asyncProperty(lengths, async (length) => {
+    fc.property(lengths, async (length) => {
       await expect(read(sample.subarray(0, length))).rejects.toMatchObject(damage);
     }),
     runs,
@@ -89,7 +84,7 @@ test("truncation is damage, also between chunks", async () => {
 
 test("chunks that are reordered, dropped or repeated are damage", async () => {
   const orders = fc.array(fc.nat(3), { maxLength: 6 }).filter((order) => order.join() !== "0,1,2,3");
-  const property = fc.asyncProperty(orders, async (order) => {
+  const property = fc.property(orders, async (order) => {
     const chunks = order.map((i) => sample.subarray(headerBytes + i * stride, headerBytes + (i + 1) * stride));
     await expect(read(Buffer.concat([sample.subarray(0, headerBytes), ...chunks]))).rejects.toMatchObject(damage);
   });

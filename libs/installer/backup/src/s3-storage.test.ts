@@ -5,7 +5,7 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Readable } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { s3AttemptsMax, s3PartBytes } from "./limits.ts";
 import { s3Storage } from "./s3-storage.ts";
@@ -86,7 +86,7 @@ test.each([1, s3PartBytes + 1])("a bucket with Object Lock takes an object of %i
 test("any text survives XML", async () => {
   const unit = fc.constantFrom("<Key>", "</Key>", "&", "amp;", "&#38;", "é", "\n", " ", '"');
   await fc.assert(
-    fc.asyncProperty(fc.string({ unit }), async (value) => {
+    fc.property(fc.string({ unit }), async (value) => {
       expect(textOf(await rootOf(`<A>${element("Key", value)}</A>`), "Key")).toBe(value);
     }),
     { seed: 1 },

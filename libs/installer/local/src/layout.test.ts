@@ -1,12 +1,12 @@
 // Proves that no two parts of any cluster share a port, that all ports lie within the promised 200, and that
 // command lines become options or problems.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { layoutOf } from "@keelson/supervisor";
 import { portsInUse } from "./layout.ts";
 import { parseStoreUp, parseUp } from "./options.ts";
 
-test("ports are distinct and lie in N … N+199 for every legal size", () => {
+test("ports are distinct and lie in N … N+199 for every legal size", async () => {
   const size = fc.record({
     portBase: fc.constant(7400),
     storeMembers: fc.integer({ min: 1, max: 7 }),
@@ -19,7 +19,7 @@ test("ports are distinct and lie in N … N+199 for every legal size", () => {
     insecureStore: fc.boolean(),
     storeOnly: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(size, (options) => {
       const used = portsInUse(options).map(({ port }) => port);
       return new Set(used).size === used.length && used.every((port) => port >= 7400 && port < 7600);

@@ -1,7 +1,7 @@
 // Property test: no object of any built-in kind makes decoding, defaulting, preparation, validation, managed fields,
 // tables, conversion or patching throw.
 import { utf8 } from "@keelson/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { arbitraryValue } from "../testing/arbitrary-value.ts";
 import { convertTo } from "./convert/convert.ts";
@@ -47,9 +47,9 @@ function walkThrough(kind: Kind, body: unknown, other: unknown): void {
 describe.each(stored)("$group/$version $kind", (kind) => {
   const value = arbitraryValue({ of: "definition", name: kind.definition as string });
 
-  it("survives every body", () => {
+  it("survives every body", async () => {
     let seen = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(value, value, (body, other) => {
         walkThrough(kind, body, other);
         seen++;
@@ -59,8 +59,8 @@ describe.each(stored)("$group/$version $kind", (kind) => {
     expect(seen).toBeGreaterThanOrEqual(8);
   });
 
-  it("has stable defaults", () => {
-    fc.assert(
+  it("has stable defaults", async () => {
+    await fc.assert(
       fc.property(value, (body) => {
         const once = strategyOf(kind).defaults(received(kind, body));
         expect(JSON.stringify(strategyOf(kind).defaults(once))).toBe(JSON.stringify(once));

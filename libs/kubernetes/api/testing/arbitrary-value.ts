@@ -1,5 +1,5 @@
 // Random values of any definition of the schema, for property tests: every field may be there or not.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { definition, type ValueType } from "../src/schema/schema.ts";
 
 const specials: Readonly<Record<string, fc.Arbitrary<unknown>>> = {

@@ -1,6 +1,6 @@
 // Proves that a CRI log becomes the lines that the container wrote, however it is cut, and that drops are counted.
 import { utf8 } from "@keelson/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { areValidLines, countLines, formatLines, type Line, parseLines } from "./chunk.ts";
 import { lineBytesMax } from "./limits.ts";
@@ -32,7 +32,7 @@ test("joins partial records per stream, and gives each line a later time in UTC 
   ]);
 });
 
-test("any text survives any cut and the chunk format, and a restart resumes after the last shipped line", () => {
+test("any text survives any cut and the chunk format, and a restart resumes after the last shipped line", async () => {
   const texts = fc.array(fc.string({ unit: "grapheme" }), { minLength: 1 });
   const property = fc.property(texts, fc.integer({ min: 1, max: 90 }), fc.nat(), (written, pieceBytes, shipped) => {
     const log = written.map((text) => `${at(1)} stdout F ${text}\n`).join("");
@@ -43,7 +43,7 @@ test("any text survives any cut and the chunk format, and a restart resumes afte
     const last = shipped % lines.length;
     expect(read(log, { after: lines[last]?.time ?? "" })).toEqual(lines.slice(last + 1));
   });
-  fc.assert(property, { seed: 31 });
+  await fc.assert(property, { seed: 31 });
 });
 
 test("a line that never ends is split", () => {

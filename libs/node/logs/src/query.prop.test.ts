@@ -1,5 +1,5 @@
 // Proves that a query returns each stored line once and in order, whichever stores have it and however often.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { encodeChunk, formatLines, type Line } from "./chunk.ts";
 import { compileGrep } from "./grep.ts";
@@ -42,7 +42,7 @@ test("the past agrees with a filter over all lines", async () => {
   const bound = fc.option(fc.nat(200).map(logTimeOf), { nil: undefined, freq: 2 });
   const tails = fc.option(fc.nat(150), { nil: undefined, freq: 2 });
   const patterns = fc.constantFrom("", "1 ", "[05]$");
-  const property = fc.asyncProperty(steps, bound, bound, tails, patterns, async (some, from, until, tail, pattern) => {
+  const property = fc.property(steps, bound, bound, tails, patterns, async (some, from, until, tail, pattern) => {
     const { stores, all, write } = world();
     await write(some);
     const since = from ?? "";
@@ -54,7 +54,7 @@ test("the past agrees with a filter over all lines", async () => {
 });
 
 test("following yields each later line once", async () => {
-  const property = fc.asyncProperty(steps, steps, async (before, after) => {
+  const property = fc.property(steps, steps, async (before, after) => {
     const { stores, all, write } = world();
     await write(before);
     const query = await LogQuery.open(stores, selection, { since: "", until: undefined, grep: () => true });

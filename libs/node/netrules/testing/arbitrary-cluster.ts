@@ -9,7 +9,7 @@ import type {
   Pod,
   Service,
 } from "@keelson/api";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Packet } from "./nft-reader.ts";
 import type { Cluster } from "./reference-policy.ts";
 

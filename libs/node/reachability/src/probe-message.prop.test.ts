@@ -1,6 +1,6 @@
 // A probe's payload survives a round trip, and no payload that another program sends makes the decoder throw.
 import { utf8 } from "@keelson/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { suspectsMax } from "./limits.ts";
 import { decodeProbe, encodeProbe } from "./probe-message.ts";
@@ -14,8 +14,8 @@ const message = fc.record(
   { noNullPrototype: true },
 );
 
-test("a message is decoded as it was encoded, also from the middle of a buffer", () => {
-  fc.assert(
+test("a message is decoded as it was encoded, also from the middle of a buffer", async () => {
+  await fc.assert(
     fc.property(message, (sent) => {
       const packet = Uint8Array.of(1, 2, 3, ...encodeProbe(sent));
       expect(decodeProbe(packet.subarray(3))).toEqual(sent);
@@ -23,8 +23,8 @@ test("a message is decoded as it was encoded, also from the middle of a buffer",
   );
 });
 
-test("any bytes give a bounded list of suspects, or no message", () => {
-  fc.assert(
+test("any bytes give a bounded list of suspects, or no message", async () => {
+  await fc.assert(
     fc.property(fc.boolean(), fc.uint8Array({ maxLength: 200 }), (hasMagic, rest) => {
       const decoded = decodeProbe(Uint8Array.of(...utf8(hasMagic ? "KLSN" : "ping"), ...rest));
       expect(decoded?.suspects.length ?? 0).toBeLessThanOrEqual(hasMagic ? Math.min(suspectsMax, rest.length / 4) : 0);

@@ -4,7 +4,7 @@ import { AppError, concatBytes } from "@keelson/base";
 import type { ByteStream } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";
 import { ExecTranslator, ReadingTranslator, type Translator, TunnelTranslator } from "@keelson/streams";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { slowClientMs } from "./linger.ts";
 import { relay } from "./relay.ts";
@@ -106,7 +106,7 @@ const translators: Readonly<Record<string, () => Translator | undefined>> = {
 test.each(Object.keys(translators))("%s: the session ends once a side has left", async (name) => {
   const written = { client: 0, server: 0 };
   await fc.assert(
-    fc.asyncProperty(sessions, async ([clientScript, serverScript]) => {
+    fc.property(sessions, async ([clientScript, serverScript]) => {
       const clock = createVirtualClock(() => new Promise((resolve) => void setImmediate(resolve)));
       const [client, server, translator] = [new Peer(clientScript), new Peer(serverScript), translators[name]?.()];
       let outcome: unknown = "running";

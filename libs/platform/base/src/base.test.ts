@@ -1,5 +1,5 @@
 // Proves the base package: byte order, ranges, checksums, queues and reproducible randomness.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   compareBytes,
@@ -15,12 +15,12 @@ import {
 
 const bytes = fc.uint8Array({ maxLength: 12 });
 
-test("bytes compare as Buffer.compare does", () => {
-  fc.assert(fc.property(bytes, bytes, (a, b) => Math.sign(compareBytes(a, b)) === Buffer.compare(a, b)));
+test("bytes compare as Buffer.compare does", async () => {
+  await fc.assert(fc.property(bytes, bytes, (a, b) => Math.sign(compareBytes(a, b)) === Buffer.compare(a, b)));
 });
 
-test("prefixEnd bounds exactly the keys with the prefix", () => {
-  fc.assert(
+test("prefixEnd bounds exactly the keys with the prefix", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 1, maxLength: 4 }), bytes, (prefix, key) => {
       const end = prefixEnd(prefix);
       const open = end.length === 1 && end[0] === 0;
@@ -31,8 +31,8 @@ test("prefixEnd bounds exactly the keys with the prefix", () => {
   );
 });
 
-test("nothing lies between a key and keyAfter", () => {
-  fc.assert(
+test("nothing lies between a key and keyAfter", async () => {
+  await fc.assert(
     fc.property(bytes, bytes, (key, other) => {
       if (compareBytes(other, key) > 0) expect(compareBytes(other, keyAfter(key))).toBeGreaterThanOrEqual(0);
     }),
@@ -47,9 +47,9 @@ test("CRC-32C of long bytes is that of each byte in turn", () => {
     );
 });
 
-test("CRC-32C of the check string, and in pieces", () => {
+test("CRC-32C of the check string, and in pieces", async () => {
   expect(crc32c(utf8("123456789"))).toBe(0xe3069283);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(100), (whole, at) => {
       const cut = Math.min(at, whole.length);
       expect(crc32c(whole.subarray(cut), crc32c(whole.subarray(0, cut)))).toBe(crc32c(whole));
@@ -58,8 +58,8 @@ test("CRC-32C of the check string, and in pieces", () => {
   );
 });
 
-test("the deque behaves like an array", () => {
-  fc.assert(
+test("the deque behaves like an array", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.constantFrom("pushBack", "pushBack", "popFront"), fc.integer())), (steps) => {
       const deque = new Deque<number>();
       const model: number[] = [];

@@ -1,5 +1,5 @@
 // Proves base64 against the vectors of RFC 4648 §10: what is written, what is read, and where bad text is refused.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeBase64, decodeBase64Loose, encodeBase64, encodeBase64Url } from "./base64.ts";
 import { utf8 } from "./bytes.ts";

@@ -1,23 +1,18 @@
 // Base64 (RFC 4648) for the pure layers, which have neither Buffer nor btoa. It encodes padded in the standard alphabet
 // (§4) or unpadded in the URL alphabet (§5). It decodes strictly, with the position of an error, or leniently.
 
-import { text, utf8 } from "./bytes.ts";
-
 const standard = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 const url = standard.replace("+/", "-_");
-const standardLetters = utf8(standard);
-const urlLetters = utf8(url);
-const equalsSign = 0x3d;
 const unknownLetter = 255;
 
 /** Padded base64 in the standard alphabet. */
 export function encodeBase64(bytes: Uint8Array): string {
-  return write(bytes, standardLetters, Math.ceil(bytes.length / 3) * 4);
+  return bytes.toBase64();
 }
 
 /** Unpadded base64 in the URL alphabet. */
 export function encodeBase64Url(bytes: Uint8Array): string {
-  return write(bytes, urlLetters, Math.ceil((bytes.length * 4) / 3));
+  return bytes.toBase64({ alphabet: "base64url", omitPadding: true });
 }
 
 export type Base64Result =
@@ -40,19 +35,6 @@ export function decodeBase64Loose(text: string): Uint8Array | undefined {
   if (letters.length % 4 === 1) return undefined;
   const read = readLetters(letters, eitherAlphabet);
   return read.ok ? read.bytes : undefined;
-}
-
-/** Builds bytes first: a string concatenated character by character costs thirty times as much once it is read. */
-function write(bytes: Uint8Array, letters: Uint8Array, length: number): string {
-  const out = new Uint8Array(length).fill(equalsSign);
-  let at = 0;
-  for (let i = 0; i < bytes.length; i += 3) {
-    const group = ((bytes[i] ?? 0) << 16) | ((bytes[i + 1] ?? 0) << 8) | (bytes[i + 2] ?? 0);
-    const letterCount = Math.min(4, bytes.length - i + 1);
-    for (let shift = 18; shift > 18 - 6 * letterCount; shift -= 6)
-      out[at++] = letters[(group >> shift) & 63] ?? equalsSign;
-  }
-  return text(out);
 }
 
 function readLetters(letters: string, values: Uint8Array): Base64Result {

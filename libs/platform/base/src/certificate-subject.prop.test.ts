@@ -1,5 +1,5 @@
 // Proves that a subject is read as it was encoded, and that a malformed one names nobody.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { attributeTypes, subjectOfCertificate, subjectOfRequest } from "./certificate-subject.ts";
 
@@ -18,8 +18,8 @@ const requestWith = (...sets: Buffer[]) =>
 const attributes = fc.array(fc.tuple(fc.constantFrom(commonName, organization), fc.string({ unit: "binary" })));
 const encode = (all: [Buffer, string][]) => all.map(([type, value]) => attribute(type, utf8String(value)));
 
-test("the user is the last common name, and the groups are all organizations", () => {
-  fc.assert(
+test("the user is the last common name, and the groups are all organizations", async () => {
+  await fc.assert(
     fc.property(attributes, fc.boolean(), (all, hasVersion) => {
       const valuesOf = (wanted: Buffer) => all.flatMap(([type, value]) => (type === wanted ? [value] : []));
       const expected = { commonName: valuesOf(commonName).at(-1) ?? "", organizations: valuesOf(organization) };
@@ -32,8 +32,8 @@ test("the user is the last common name, and the groups are all organizations", (
   );
 });
 
-test("a truncated request names nobody, and a changed one does not throw", () => {
-  fc.assert(
+test("a truncated request names nobody, and a changed one does not throw", async () => {
+  await fc.assert(
     fc.property(attributes, fc.nat(), fc.nat(255), (all, position, byte) => {
       const request = new Uint8Array(requestWith(...encode(all)));
       const at = position % request.length;

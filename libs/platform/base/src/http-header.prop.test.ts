@@ -1,10 +1,10 @@
 // Proves that text comes back from a header's bytes unchanged, and that repeated headers stay apart.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { fitsHeader, fromHeaderValue, headerTexts, toHeaderValue } from "./http-header.ts";
 
-test("a value is the UTF-8 of its text", () => {
-  fc.assert(
+test("a value is the UTF-8 of its text", async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: "binary" }), (text) => {
       expect(toHeaderValue(text)).toBe(Buffer.from(text).toString("latin1"));
       expect(fromHeaderValue(toHeaderValue(text))).toBe(text);

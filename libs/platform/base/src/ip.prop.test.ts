@@ -1,5 +1,5 @@
 // Addresses are read and printed as Go's net/netip does, and survive every conversion.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { must } from "./assert.ts";
 import { formatIp, formatIpUncompressed, ipFamily, ipFromNumber, ipToNumber, parseIp, unmapIp } from "./ip.ts";
@@ -33,7 +33,7 @@ test("only an IPv4-mapped address is unmapped", () => {
   expect(unmapped).toEqual(["1.2.3.4", "1::ffff:102:304", "::102:304", "1.2.3.4"]);
 });
 
-test("an address survives both texts and its number", () => {
+test("an address survives both texts and its number", async () => {
   const group = fc.oneof(fc.constant([0, 0]), fc.constant([255, 255]), fc.tuple(fc.nat(255), fc.nat(255)));
   const addresses = fc.constantFrom(2, 8).chain((count) => fc.array(group, { minLength: count, maxLength: count }));
   const property = fc.property(addresses, (groups) => {
@@ -44,5 +44,5 @@ test("an address survives both texts and its number", () => {
     expect(parseIp(formatIpUncompressed(ip).toUpperCase())).toEqual(ip);
     expect(ipFromNumber(ipToNumber(ip), family)).toEqual(ip);
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });

@@ -1,14 +1,14 @@
 // Proves that OrderedMap behaves as a sorted list of byte keys: point access, ranges both ways, ranks, and
 // iteration while entries come and go.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { compareBytes, OrderedMap } from "./mod.ts";
 
 const byteKey = fc.uint8Array({ maxLength: 3, max: 3 });
 
-test("random changes leave what a sorted list would hold", () => {
+test("random changes leave what a sorted list would hold", async () => {
   const change = fc.record({ key: byteKey, remove: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 400 }), byteKey, byteKey, (changes, from, to) => {
       const map = new OrderedMap<number>();
       let list: { key: Uint8Array; value: number }[] = [];

@@ -1,6 +1,6 @@
 // Proves that a connection does the same however its input is cut into chunks, and that no input whatsoever makes it
 // throw, hold more than its bounds, or end without GOAWAY.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { block, concat, describeFrames, frame, opening, Recorder, request, uint32 } from "../test/recorder.ts";
 import { frameType } from "./frame.ts";
@@ -113,8 +113,8 @@ function* cut(bytes: Uint8Array, sizes: readonly number[]): Generator<Uint8Array
 }
 
 describe("any input", () => {
-  it("means the same in any chunks, and for a host that interrupts", () => {
-    fc.assert(
+  it("means the same in any chunks, and for a host that interrupts", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.oneof(step, anyFrame), { maxLength: 30 }),
         fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 1, maxLength: 10 }),
@@ -128,9 +128,9 @@ describe("any input", () => {
     );
   });
 
-  it("is answered, refused, or ends the connection with GOAWAY", () => {
+  it("is answered, refused, or ends the connection with GOAWAY", async () => {
     const seen = { over: 0, alive: 0, requests: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const { lines, output, over } = serve([bytesOf(steps)]);
         const last = describeFrames(output).at(-1) ?? "";
@@ -144,8 +144,8 @@ describe("any input", () => {
     for (const count of Object.values(seen)) expect(count).toBeGreaterThan(50);
   });
 
-  it("of a server does no harm to a client", () => {
-    fc.assert(
+  it("of a server does no harm to a client", async () => {
+    await fc.assert(
       fc.property(fc.array(anyFrame, { maxLength: 40 }), (frames) => {
         const client = new Recorder("client");
         for (let i = 0; i < 3; i++) {

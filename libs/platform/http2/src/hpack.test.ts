@@ -1,6 +1,6 @@
 // Proves HPACK against the examples of RFC 7541 Appendix C, that both ends keep the same table whatever is sent, and
 // that broken blocks are refused.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ConnectionError, errorCode } from "./errors.ts";
 import { HpackDecoder } from "./hpack-decoder.ts";
@@ -107,8 +107,8 @@ describe("examples of RFC 7541", () => {
 });
 
 describe("Huffman code", () => {
-  it("reads what was written, for every octet", () => {
-    fc.assert(
+  it("reads what was written, for every octet", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (octets) => {
         const text = String.fromCharCode(...octets);
         const coded = huffman(text);
@@ -166,12 +166,12 @@ const pair = fc.tuple(
 );
 
 describe("encoder", () => {
-  it("is understood by the decoder through any history of lists and table sizes", () => {
+  it("is understood by the decoder through any history of lists and table sizes", async () => {
     const list = fc
       .tuple(fc.array(pair, { maxLength: 6 }), fc.array(pair, { maxLength: 2 }))
       .map(([lasting, passing]) => new HeaderList(lasting, passing));
     const step = fc.oneof(list, fc.constantFrom(0, 100, 4_096, 65_536));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(list, { minLength: 1, maxLength: 5 }), fc.array(step, { maxLength: 30 }), (lists, steps) => {
         const encoder = new HpackEncoder();
         const decoder = new HpackDecoder();

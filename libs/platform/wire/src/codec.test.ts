@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import protobuf from "protobufjs";
 import { expect, test } from "vitest";
 import { generate } from "../gen/main.ts";
@@ -18,9 +18,9 @@ test("generated modules match proto/", () => {
   for (const [path, text] of generate()) expect(readFileSync(join(repository, path), "utf8")).toBe(text);
 });
 
-test("a key-value encodes as protobufjs encodes it, and decodes to itself", () => {
+test("a key-value encodes as protobufjs encodes it, and decodes to itself", async () => {
   const reference = root.lookupType("mvccpb.KeyValue");
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.record({
         key: fc.uint8Array({ maxLength: 300 }),
@@ -44,7 +44,7 @@ test("a key-value encodes as protobufjs encodes it, and decodes to itself", () =
   );
 });
 
-test("long and short values in nested messages encode as protobufjs encodes them", () => {
+test("long and short values in nested messages encode as protobufjs encodes them", async () => {
   const reference = root.lookupType("etcdserverpb.TxnRequest");
   const bytes = fc
     .tuple(fc.constantFrom(1, 120, 1_023, 1_024, 16_380, 70_000), fc.nat(8))
@@ -56,7 +56,7 @@ test("long and short values in nested messages encode as protobufjs encodes them
     });
     return { txn: fc.record({ success: operations, failure: operations }) };
   });
-  fc.assert(
+  await fc.assert(
     fc.property(txn, (message) => {
       const expected = reference.encode(reference.fromObject(message)).finish();
       expect(Buffer.compare(etcdserverpb.TxnRequest.encode(message), expected)).toBe(0);
@@ -95,8 +95,8 @@ test("numbers beyond 2^53 saturate instead of losing bits", () => {
   expect(etcdserverpb.RangeRequest.decode(exact).revision).toBe(Number.MAX_SAFE_INTEGER);
 });
 
-test("arbitrary bytes decode or throw WireError", () => {
-  fc.assert(
+test("arbitrary bytes decode or throw WireError", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       try {
         etcdserverpb.TxnRequest.decode(bytes);

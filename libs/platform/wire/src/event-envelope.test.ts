@@ -1,7 +1,7 @@
 // Proves that envelopes and beacons survive the wire, that equal content gives equal bytes, and that no
 // malformed message gets through.
 import { utf8 } from "@keelson/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Envelope, RevisionEvent } from "./event-envelope.ts";
 import { decodeBeacon, decodeEnvelope, encodeBeacon, encodeEnvelope, peekRevision } from "./event-envelope.ts";
@@ -36,8 +36,8 @@ const envelope: fc.Arbitrary<Envelope> = fc
     record: { ...record, events: reference ? [] : events },
   }));
 
-test("an envelope survives the wire", () => {
-  fc.assert(
+test("an envelope survives the wire", async () => {
+  await fc.assert(
     fc.property(envelope, (sent) => {
       const wire = encodeEnvelope(sent);
       expect(peekRevision(wire)).toBe(sent.record.revision);
@@ -46,7 +46,7 @@ test("an envelope survives the wire", () => {
   );
 });
 
-test("a beacon survives the wire", () => {
+test("a beacon survives the wire", async () => {
   const arbitrary = fc.record({
     clusterId: fc.string(),
     generation: fc.string(),
@@ -56,7 +56,7 @@ test("a beacon survives the wire", () => {
     compact: count,
     heads: fc.option(heads, { nil: undefined }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(arbitrary, (sent) => {
       expect(decodeBeacon(encodeBeacon(sent))).toEqual(sent);
     }),

@@ -1,6 +1,6 @@
 // Proves that the JSON form reads what it writes for every message, spells numbers, bytes and enums as etcd's gateway
 // does, and that text of any kind ends in a message or a JsonError and leaves no prototype changed.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { jsonEnums, jsonMessages } from "./gen/json-table.ts";
 import type { JsonField } from "./json-codec.ts";
@@ -62,11 +62,11 @@ const plain = (value: unknown): unknown =>
     }),
   );
 
-test("every message reads back as it was written", () => {
+test("every message reads back as it was written", async () => {
   const arbitrary = fc
     .constantFrom(...Object.keys(jsonMessages))
     .chain((type) => fc.tuple(fc.constant(type), messageOf(type, 3)));
-  fc.assert(
+  await fc.assert(
     fc.property(arbitrary, ([type, message]) => {
       const json = messageToJson(type, message);
       expect(plain(messageFromJson(type, json))).toEqual(plain(message));
@@ -76,11 +76,11 @@ test("every message reads back as it was written", () => {
   );
 });
 
-test("in pieces it is the same text", () => {
+test("in pieces it is the same text", async () => {
   const arbitrary = fc
     .constantFrom(...Object.keys(jsonMessages))
     .chain((type) => fc.tuple(fc.constant(type), messageOf(type, 3), fc.integer({ min: 1, max: 200 })));
-  fc.assert(
+  await fc.assert(
     fc.property(arbitrary, ([type, message, length]) => {
       expect([...messageToJsonPieces(type, message, length)].join("")).toBe(messageToJson(type, message));
     }),
@@ -141,7 +141,7 @@ test("a limit or a revision beyond 2^53 is read as the largest safe integer, as 
   expect(messageFromJson("etcdserverpb.RangeRequest", text)).toEqual(wanted);
 });
 
-test("nothing but a JsonError comes of bad text", () => {
+test("nothing but a JsonError comes of bad text", async () => {
   const bad = [
     "[]",
     "5",
@@ -161,7 +161,7 @@ test("nothing but a JsonError comes of bad text", () => {
   const json = fc.letrec((tie) => ({
     value: fc.oneof(fc.jsonValue(), fc.dictionary(fc.constantFrom(...names), tie("value"))),
   })).value;
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         json.map((value) => JSON.stringify(value)),

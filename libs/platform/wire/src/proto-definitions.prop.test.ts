@@ -1,6 +1,6 @@
 // Proves that the codecs that protobufjs builds and the generated ones read each other's messages alike, so that the
 // generated types describe what callers get from either.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import protobuf from "protobufjs/light.js";
 import { expect, test } from "vitest";
 import type { RpcMethod } from "@keelson/ports";
@@ -36,14 +36,14 @@ function values(field: protobuf.Field): fc.Arbitrary<unknown> {
   return isSigned ? fc.integer() : fc.nat();
 }
 
-test.each(methods.map((method) => [method.path, method] as const))("%s", (path, generated) => {
+test.each(methods.map((method) => [method.path, method] as const))("%s", async (path, generated) => {
   const loaded = definitions.method<unknown, unknown>(path);
   const { resolvedRequestType, resolvedResponseType } = root.lookup(path.replaceAll("/", ".")) as protobuf.Method;
   const calls = fc.tuple(
     messages(resolvedRequestType as protobuf.Type),
     messages(resolvedResponseType as protobuf.Type),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(calls, ([request, response]) => {
       const expected = generated.decodeRequest(generated.encodeRequest(request));
       expect(generated.decodeRequest(Uint8Array.from(loaded.encodeRequest(request)))).toEqual(expected);
@@ -66,8 +66,8 @@ test("any text is a key of a map", () => {
   expect(Object.entries(decoded.annotations)).toEqual(Object.entries(annotations));
 });
 
-test("arbitrary bytes decode or throw WireError", () => {
-  fc.assert(
+test("arbitrary bytes decode or throw WireError", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       try {
         criv1.ContainerConfig.decode(bytes);

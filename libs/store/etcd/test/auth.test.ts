@@ -3,7 +3,7 @@
 import { logIndex, type Init, term, utf8 } from "@keelson/base";
 import { MemoryStorage } from "@keelson/sim";
 import { authpb, etcdserverpb, type storepb } from "@keelson/wire";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { createStoreState, encodeProposal, mayRead, mayTransact, type StoreState } from "../src/mod.ts";
 import { covers, permissionsOf } from "../src/permissions.ts";
@@ -168,14 +168,14 @@ describe("what may be touched", () => {
   });
 });
 
-test("a range is covered exactly when each of its keys is", () => {
+test("a range is covered exactly when each of its keys is", async () => {
   const letter = fc.constantFrom("", "a", "b", "c", "d");
   const range = fc.record({ key: letter, end: fc.constantFrom("", "\0", "a", "b", "c", "d", "e") });
   const universe = ["\0", "a", "a\0", "aa", "b", "b\0", "bb", "c", "cc", "d", "d\0", "e", "zz"].map(utf8);
   const inside = (key: Uint8Array, { key: from, end }: { key: string; end: string }): boolean =>
     covers(permissionsOf([{ permType: READ, key: utf8(from), rangeEnd: utf8(end) }]).read, key, none);
   let [yes, no] = [0, 0];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(range, { maxLength: 4 }), range, (granted, asked) => {
       const { read, write } = permissionsOf(
         granted.map(({ key, end }) => ({ permType: READ, key: utf8(key), rangeEnd: utf8(end) })),

@@ -1,7 +1,7 @@
 // Proves that the state machine answers exactly as a naive model does: random puts, deletes, transactions, leases
 // and compactions, then ranges at every kind of revision; and that replaying the log in other batches, and loading
 // a dump taken in the middle, end in the same state hash and the same HashKV.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { MemoryStorage } from "@keelson/sim";
 import { etcdserverpb, mvccpb, type storepb } from "@keelson/wire";
@@ -157,8 +157,8 @@ function count(what: string): void {
   covered.set(what, (covered.get(what) ?? 0) + 1);
 }
 
-test("random histories: every answer, record and error is the model's", () => {
-  fc.assert(
+test("random histories: every answer, record and error is the model's", async () => {
+  await fc.assert(
     fc.property(history, fc.nat(59), (steps, dumpAt) => {
       const harness = new Harness();
       const model = new ReferenceModel();

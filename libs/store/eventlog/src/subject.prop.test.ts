@@ -2,7 +2,7 @@
 // wildcard matches all of its subjects.
 import { utf8 } from "@keelson/base";
 import { otherResource, resourceOfKey } from "@keelson/wire";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { directoryOfTail, isMultiTail, liveSubject, liveSubjectsOf, subjectTail } from "./subject.ts";
 
@@ -17,8 +17,8 @@ const kubernetesKey = fc
   .map(([resource, rest]) => utf8(`/registry/${resource}/${rest.join("/")}`));
 const key = fc.oneof(anyKey, kubernetesKey);
 
-test("a key's directory survives the way into a subject and back", () => {
-  fc.assert(
+test("a key's directory survives the way into a subject and back", async () => {
+  await fc.assert(
     fc.property(key, (bytes) => {
       const directory = bytes.subarray(0, bytes.lastIndexOf(0x2f) + 1);
       const back = directoryOfTail(subjectTail([bytes]));
@@ -30,8 +30,8 @@ test("a key's directory survives the way into a subject and back", () => {
   );
 });
 
-test("every subject is made of legal, non-empty tokens without wildcards", () => {
-  fc.assert(
+test("every subject is made of legal, non-empty tokens without wildcards", async () => {
+  await fc.assert(
     fc.property(fc.array(key, { minLength: 1, maxLength: 4 }), (keys) => {
       const subject = liveSubject(subjectTail(keys));
       expect(subject).toMatch(/^[A-Za-z0-9_\-:@=~!+,;()%]+(\.[A-Za-z0-9_\-:@=~!+,;()%]+)*$/);
@@ -40,8 +40,8 @@ test("every subject is made of legal, non-empty tokens without wildcards", () =>
   );
 });
 
-test("a resource's wildcards match every subject that touches the resource", () => {
-  fc.assert(
+test("a resource's wildcards match every subject that touches the resource", async () => {
+  await fc.assert(
     fc.property(fc.array(key, { minLength: 1, maxLength: 4 }), (keys) => {
       const subject = liveSubject(subjectTail(keys));
       for (const bytes of keys) {

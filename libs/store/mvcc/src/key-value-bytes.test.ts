@@ -1,5 +1,5 @@
 // Proves that the hand-written encoders agree with the generated ones, and that peeking agrees with decoding.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { mvccpb } from "@keelson/wire";
 import {
@@ -30,8 +30,8 @@ const keyValue = fc.record({
   ),
 });
 
-test("a key-value has the generated encoder's bytes, and its parts are found in them", () => {
-  fc.assert(
+test("a key-value has the generated encoder's bytes, and its parts are found in them", async () => {
+  await fc.assert(
     fc.property(keyValue, (kv) => {
       const bytes = new Uint8Array(keyValueLength(kv));
       expect(writeKeyValue(bytes, 0, kv)).toBe(bytes.length);

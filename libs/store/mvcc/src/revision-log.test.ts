@@ -1,7 +1,7 @@
 // Proves that revisions come back from the log as they were written, wherever they are (open, closed, stored, read back
 // by another log over the same table), and that changes of a key are found.
 import { mvccpb } from "@keelson/wire";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { createPrng, must, utf8 } from "@keelson/base";
 import { MemoryStorage } from "@keelson/sim";
@@ -39,8 +39,8 @@ function write(log: RevisionLog, revision: number, hash: number, { value, keys }
   return log.commit({ term: 3, cause: utf8("me"), previous: [{ resource: "pods", revision: revision - 1 }] });
 }
 
-test("what was written is read, before and after it is stored", () => {
-  fc.assert(
+test("what was written is read, before and after it is stored", async () => {
+  await fc.assert(
     fc.property(fc.array(planned, { minLength: 1, maxLength: 30 }), fc.integer(), (plan, seed) => {
       const storage = new MemoryStorage();
       const prng = createPrng(seed);

@@ -1,6 +1,6 @@
 // Proves that keys of any length up to the limit keep byte order, point access and ranges, whatever prefixes they
 // share, and that deleting them all leaves no rows behind.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { byteString, compareBytes, concatBytes } from "@keelson/base";
 import { MemoryStorage } from "@keelson/sim";
@@ -17,9 +17,9 @@ const part = fc.constantFrom(
 );
 const wideKey = fc.array(part, { minLength: 1, maxLength: 5 }).map((parts) => concatBytes(parts));
 
-test("random long and short keys behave as a sorted list", () => {
+test("random long and short keys behave as a sorted list", async () => {
   const change = fc.record({ key: wideKey, remove: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(change, { maxLength: 40 }),
       wideKey,

@@ -1,6 +1,6 @@
 // Checks the quorum calculations for every small configuration against the definition (an index is committed when more
 // than half of each voter set holds it), and that no configuration change creates two disjoint quorums.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   applyConfChange,
@@ -25,8 +25,8 @@ function byDefinition(voters: readonly bigint[], yes: (id: bigint) => boolean): 
 }
 
 describe("quorum", () => {
-  test("index: the highest one that both majorities hold", () => {
-    fc.assert(
+  test("index: the highest one that both majorities hold", async () => {
+    await fc.assert(
       fc.property(joint, matches, (conf, match) => {
         const held = (index: number) =>
           [conf.voters, conf.votersOutgoing].every((set) =>
@@ -39,8 +39,8 @@ describe("quorum", () => {
     );
   });
 
-  test("votes: won by both, lost as soon as one cannot be won, else pending", () => {
-    fc.assert(
+  test("votes: won by both, lost as soon as one cannot be won, else pending", async () => {
+    await fc.assert(
       fc.property(
         joint,
         fc.array(fc.option(fc.boolean(), { nil: undefined }), { minLength: 8, maxLength: 8 }),
@@ -76,8 +76,8 @@ describe("two configurations in a row", () => {
       hasQuorum(conf, (member) => ((set >> (Number(member) - 1)) & 1) === 1),
     );
 
-  test("never have two quorums without a common member, however many change at once", () => {
-    fc.assert(
+  test("never have two quorums without a common member, however many change at once", async () => {
+    await fc.assert(
       fc.property(ids, fc.array(change, { minLength: 1, maxLength: 12 }), (voters, changes) => {
         let conf = confOf(voters);
         for (const next of changes) {

@@ -3,7 +3,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { pathToFileURL } from "node:url";
 import { AppError, checkOptions } from "@keelson/base";
 import type { ClusterOptions } from "./contract.ts";
 
@@ -13,9 +13,8 @@ export type Host = {
   readonly stop: () => Promise<void>;
 };
 
-/** Of the checkout or, once installed, its `dist`. Node.js 18 has no `import.meta.dirname`. */
-const root = join(fileURLToPath(import.meta.url), "../../../../..");
-const nodeMajorMin = 24;
+/** Of the checkout or, once installed, its `dist`. */
+const root = join(import.meta.dirname, "../../../..");
 const stderrLengthMax = 8_000;
 
 /**
@@ -75,8 +74,6 @@ function spawnKeelson(args: readonly string[], { detached }: { detached: boolean
 
 function keelsonArgs(): readonly string[] {
   const ending = existsSync(join(root, "services/cli/src/main.ts")) ? "ts" : "js";
-  if (Number.parseInt(process.versions.node, 10) < nodeMajorMin)
-    return [join(root, ending === "ts" ? "." : "..", "deploy/bootstrap/keelson.cjs")];
   return [
     `--import=${pathToFileURL(join(root, `libs/installer/supervisor/src/own-modules/main.${ending}`)).href}`,
     join(root, `services/cli/src/main.${ending}`),

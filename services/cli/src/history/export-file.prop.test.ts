@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
 import { readExport, writeExport } from "./export-file.ts";
 
@@ -28,7 +28,7 @@ async function write(value: string) {
 
 test("any text survives", async () => {
   const text = fc.oneof(fc.string({ unit: "binary" }), fc.constantFrom("a\u2028b\u2029c", "a\rb", "\ufeff"));
-  const property = fc.asyncProperty(text, async (value) => {
+  const property = fc.property(text, async (value) => {
     const written = await write(value);
     expect(await readExport(file)).toEqual(written);
   });
@@ -38,7 +38,7 @@ test("any text survives", async () => {
 test("damage never ends the process", async () => {
   await write("value");
   const compressed = readFileSync(file);
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.constantFrom(compressed, gunzipSync(compressed)),
     fc.nat(),
     fc.nat(255),

@@ -1,6 +1,6 @@
 // Tests that a summary says what `kubectl describe` says, never a Secret's values, and copes with any custom resource.
 import type { JsonObject } from "@keelson/api";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { detailRowsMax, detailTextLengthMax } from "../limits.ts";
 import { describeObject } from "./describe.ts";
@@ -98,7 +98,7 @@ test("a NetworkPolicy tells an empty selector from an absent one, and no rule fr
   ]);
 });
 
-test("a custom resource has all of its fields, whatever their types", () => {
+test("a custom resource has all of its fields, whatever their types", async () => {
   const spec = {
     source: { url: "https://example.com" },
     selector: { matchLabels: { app: "web" } },
@@ -111,7 +111,7 @@ test("a custom resource has all of its fields, whatever their types", () => {
   ]);
   const key = fc.constantFrom("spec", "matchLabels", "matchExpressions", "key", "operator", "values");
   const value = fc.anything({ key, values: [fc.constantFrom(null, "In", 1, true)], maxDepth: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(value, (spec) =>
       linesOf("widgets.example.com", { spec } as JsonObject).every((line) => !line.includes("[object")),
     ),

@@ -1,6 +1,6 @@
 // Proves which backend a request to a Gateway gets, and that what cannot be served is named in a condition.
 import type { Service } from "@keelson/api";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { CheckedRequest } from "../request-proxy.ts";
 import { isWellFormed, normalizePath } from "../routes/paths.ts";
@@ -145,7 +145,7 @@ test("a backend that does not resolve fails its share of the requests", () => {
   expect(outcome({ name: "tls" })).toBe("500 UnsupportedProtocol");
 });
 
-test("a rewritten path never leaves its new prefix", () => {
+test("a rewritten path never leaves its new prefix", async () => {
   const urlRewrite = { hostname: "inner", path: { replacePrefixMatch: "/new/" } };
   const { decide } = setUp([
     route("r", [{ ...at("/old"), ...to("web"), filters: [{ type: "URLRewrite", urlRewrite }] }]),
@@ -159,7 +159,7 @@ test("a rewritten path never leaves its new prefix", () => {
     if (decision !== undefined && "target" in decision)
       expect(normalizePath(decision.target ?? "")).toBe(normalizePath(path).replace("/old", "/new"));
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
 test("a redirect keeps the listener's port, unless it names a scheme", () => {

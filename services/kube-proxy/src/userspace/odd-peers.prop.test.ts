@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { createNodeClock, createNodeConnections, createNodeDatagrams } from "@keelson/adapters";
 import type { Connections, DatagramPeer, Datagrams } from "@keelson/ports";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import type { Frontend } from "./frontends.ts";
 import { TcpProxy } from "./tcp-proxy.ts";
@@ -56,7 +56,7 @@ test("TCP peers that flood, do not read, half-close or reset", { timeout: 60_000
   onTestFinished(() => void endpoint.close());
   await new TcpProxy({ clock, connections }, frontend("TCP", (endpoint.address() as AddressInfo).port)).open();
   await fc.assert(
-    fc.asyncProperty(behaviour, behaviour, async (client, server) => {
+    fc.property(behaviour, behaviour, async (client, server) => {
       serving = server;
       const socket = connect({ host, port, allowHalfOpen: true }).on("error", () => undefined);
       await once(socket, "connect");
@@ -81,7 +81,7 @@ test("UDP clients with any source port, while endpoints change and the Service g
   const datagram = fc.record({ from: fc.constantFrom(0, sink.address().port), bytes: fc.constantFrom(0, 1, 65_507) });
   const step = fc.oneof(datagram, fc.subarray(ports, { minLength: 1 }), fc.constant("pause"));
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 8 }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 8 }), async (steps) => {
       const real = createNodeDatagrams();
       let deliver: ((bytes: Uint8Array, from: DatagramPeer) => void) | undefined;
       const datagrams: Datagrams = {

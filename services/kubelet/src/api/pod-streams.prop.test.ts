@@ -7,7 +7,7 @@ import { createNodeClock } from "@keelson/adapters/node";
 import type { HttpListener } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { createMemoryDisk, silentTelemetry } from "@keelson/sim";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { oddAnswer, play, type Answer } from "../../test/odd-peers.ts";
 import { serveKubeletApi, type ApiPort, type KubeletApiOptions } from "./api-server.ts";
@@ -151,7 +151,7 @@ test("an odd client or runtime costs one request", { timeout: 600_000 }, async (
     says: fc.oneof(oddAnswer, fc.constant({ ...switched, then: "wait" as const })),
     url: fc.oneof({ weight: 8, arbitrary: fc.constant(undefined) }, { weight: 1, arbitrary: oddUrl }),
   });
-  const property = fc.asyncProperty(oddRequest, leaves, runtime, async (request, leaving, peer) => {
+  const property = fc.property(oddRequest, leaves, runtime, async (request, leaving, peer) => {
     [answer, url] = [peer.says, peer.url ?? ownUrl()];
     await send(request, leaving);
     [answer, url] = [switched, ownUrl()];

@@ -7,7 +7,7 @@ import { createNodeHttpClient } from "@keelson/adapters/http";
 import { createNodeClock, createNodeNetProbe } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
 import type { HttpClient } from "@keelson/ports";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { oddAnswer, play, type Answer } from "../../test/odd-peers.ts";
 import type { ProbeTarget } from "./contract.ts";
@@ -70,7 +70,7 @@ test("an odd answer costs one probe", { timeout: 600_000 }, async () => {
     pieces: ["HTTP/1.1 302 Found\r\nLocation: http://127.0.0.1:99999/\r\nContent-Length: 0\r\n\r\n"],
     then: "end",
   };
-  const property = fc.asyncProperty(kinds, oddAnswer, async (kind, odd) => {
+  const property = fc.property(kinds, oddAnswer, async (kind, odd) => {
     answer = odd;
     const { passed, status = 0 } = await probes[kind]();
     if (kind !== "tcp") expect(passed).toBe(status >= 200 && status < 400);
@@ -91,7 +91,7 @@ test("an odd path, header, host or port costs one probe", { timeout: 600_000 }, 
     port: fc.constantFrom(port, port, port, 0, -1, 70_000, "absent"),
     httpHeaders: fc.array(fc.record({ name, value: word }), { maxLength: 3 }),
   });
-  const property = fc.asyncProperty(action, async (httpGet) => {
+  const property = fc.property(action, async (httpGet) => {
     answer = healthy;
     const { passed, output } = await prober.http(target, httpGet, longMs);
     expect(passed === true).toBe(output === "");

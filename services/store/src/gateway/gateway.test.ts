@@ -3,7 +3,7 @@
 import { utf8 } from "@keelson/base";
 import { expect, test } from "vitest";
 import { jsonMethods } from "@keelson/wire";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { jsonObjects } from "./json-values.ts";
 import { gatewayRoutes } from "./routes.ts";
 import { checkWebRequest } from "./web-guard.ts";
@@ -28,7 +28,7 @@ test("objects are found whatever they hold, whatever stands between them, and wh
   const objects = fc.array(fc.tuple(object, fc.constantFrom("", " ", "\n", "\r\n\t")), { minLength: 1 });
   const trailers = fc.constantFrom("", '{"cut', "5", "]", '{"a":"}');
   await fc.assert(
-    fc.asyncProperty(objects, trailers, fc.integer({ min: 1, max: 200 }), async (parts, rest, pieceBytes) => {
+    fc.property(objects, trailers, fc.integer({ min: 1, max: 200 }), async (parts, rest, pieceBytes) => {
       const texts = parts.map(([value]) => JSON.stringify(value));
       expect(await objectsOf(parts.map(([, gap], i) => texts[i] + gap).join("") + rest, pieceBytes)).toEqual(texts);
     }),

@@ -1,6 +1,6 @@
 // Runs before each property test file while fuzzing. It replaces the seeds and run counts that the tests choose for CI:
 // fast-check gets the round's seed and more runs, and tests that draw from our own Prng get the seed mixed into theirs.
-import type { IRawProperty, Parameters } from "fast-check";
+import type { Parameters, Property } from "fast-check";
 import { expect, vi } from "vitest";
 
 const { seed, runsFactor, defaultRuns, propertyMsMax } = vi.hoisted(() => ({
@@ -12,17 +12,18 @@ const { seed, runsFactor, defaultRuns, propertyMsMax } = vi.hoisted(() => ({
 
 vi.mock("fast-check", async (original) => {
   const real = await original<typeof import("fast-check")>();
-  const assert = <T>(property: IRawProperty<T>, parameters: Parameters<T> = {}): unknown => {
+  const assert = <T>(property: Property<T>, parameters: Parameters<T> = {}): unknown => {
     const run = property.run.bind(property);
     const ownRuns = parameters.numRuns ?? defaultRuns;
     const deadlineMs = performance.now() + propertyMsMax;
     const interruption = new real.PreconditionFailure(true);
     let runs = 0;
     // The time limit cuts only the additional runs, because a test may assert what its own runs have covered.
-    property.run = (value) => (runs++ < ownRuns || performance.now() < deadlineMs ? run(value) : interruption);
+    property.run = (value, context) =>
+      runs++ < ownRuns || performance.now() < deadlineMs ? run(value, context) : interruption;
     return real.assert(property, { ...parameters, seed, numRuns: ownRuns * runsFactor });
   };
-  return { ...real, assert, default: { ...real.default, assert } };
+  return { ...real, assert };
 });
 
 vi.mock("../../../../libs/platform/base/src/prng.ts", async (original) => {

@@ -1,7 +1,7 @@
 // Tests on random schemas and objects, including prototype property names, that pruning and defaulting are idempotent,
 // leave nothing undeclared, and never crash on any object or path.
 import { type JsonObject, jsonEqual, Problems } from "@keelson/api";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { validateValue } from "../validation/values.ts";
 import { applyDefaults, withoutNulls } from "./defaults.ts";
@@ -38,9 +38,9 @@ const { value } = fc.letrec<{ value: unknown }>((tie) => ({
 }));
 const runs = { seed: 14, numRuns: 400 };
 
-it("an object conforms once and for all", () => {
+it("an object conforms once and for all", async () => {
   let pruned = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(schema, value, (of, given) => {
       const conform = (input: unknown): unknown => applyDefaults(withoutNulls(prune(input, of, false).value, of), of);
       const once = conform(given);
@@ -54,10 +54,10 @@ it("an object conforms once and for all", () => {
   expect(pruned).toBeGreaterThan(20);
 });
 
-it("any text is a path or none", () => {
+it("any text is a path or none", async () => {
   const part = fc.constantFrom(".a", ".b", "[0]", "[*]", "['a']", '[?(@.a=="x")]', "\\", "[", ".", "..", " ", "{", "}");
   let paths = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { maxLength: 5 }), value, (parts, given) => {
       const path = parseJsonPath(parts.join(""));
       if (path === undefined) return;

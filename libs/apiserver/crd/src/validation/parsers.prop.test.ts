@@ -1,5 +1,5 @@
 // Proves on random text that the parsers of formats and paths never throw, and that a quoted field name is read back.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { resolveFieldPath } from "../schema/field-path.ts";
 import { parseJsonPath, valuesAt } from "../schema/json-path.ts";
@@ -14,8 +14,8 @@ const texts = fc.oneof(
 );
 const map = { type: "object", additionalProperties: { type: "string" } };
 
-it("no text makes a format or a path throw", () => {
-  fc.assert(
+it("no text makes a format or a path throw", async () => {
+  await fc.assert(
     fc.property(texts, (text) => {
       expect(() => {
         for (const format of formats) hasFormat(text, format);
@@ -27,8 +27,8 @@ it("no text makes a format or a path throw", () => {
   );
 });
 
-it("any key can be named in brackets", () => {
-  fc.assert(
+it("any key can be named in brackets", async () => {
+  await fc.assert(
     fc.property(texts, (key) => {
       const path = `['${key.replaceAll(/['\\]/g, "\\$&")}']`;
       expect(resolveFieldPath(path, map)).toMatchObject({ ok: true, path: `[${key}]` });

@@ -1,7 +1,7 @@
 // Tests parsing of proxy target names, that the API server does not proxy to itself, and link rewriting for any
 // chunking of the page.
 import { concatBytes, text, utf8 } from "@keelson/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { HtmlLinks, proxiedLink } from "./links.ts";
 import { mayProxyTo, parseProxyName } from "./proxy-name.ts";
@@ -43,14 +43,14 @@ test.each([
   expect(proxiedLink(link, place)).toBe(wanted);
 });
 
-test("a page is rewritten the same in any pieces, and its other bytes are not touched", () => {
+test("a page is rewritten the same in any pieces, and its other bytes are not touched", async () => {
   const page = `<html><a class=x href="/a">ä &lt; /b</a><img src='/c'><form action=/d><p title="/e">/f</p> 1 < 2 <b`;
   const wanted = page
     .replace('"/a"', `"${prefix}/a"`)
     .replace("'/c'", `'${prefix}/c'`)
     .replace("=/d>", `=${prefix}/d>`);
   const bytes = concatBytes([utf8(page), new Uint8Array([0xff, 0xfe])]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.nat(40), { maxLength: 10 }), (cuts) => {
       const links = new HtmlLinks(place);
       const out: Uint8Array[] = [];

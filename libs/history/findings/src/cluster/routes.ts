@@ -27,16 +27,13 @@ export function backendsOfRoute({ ref, object }: Found): readonly Backend[] {
         port: numberAt(one, "port"),
       }));
   const paths = rules.flatMap((rule) => listAt(rule, "http", "paths"));
-  return (
-    [fieldAt(object, "spec", "defaultBackend"), ...paths.map((path) => fieldAt(path, "backend"))]
-      .map((backend) => ({
-        service: builtinRef("services", ref.namespace, textAt(backend, "service", "name")),
-        port:
-          numberAt(backend, "service", "port", "number") ?? (textAt(backend, "service", "port", "name") || undefined),
-      }))
-      // With this port name, a controller takes the action from an annotation, and the Service is only a label for it.
-      .filter(({ service, port }) => service.name !== "" && port !== "use-annotation")
-  );
+  return [fieldAt(object, "spec", "defaultBackend"), ...paths.map((path) => fieldAt(path, "backend"))]
+    .map((backend) => ({
+      service: builtinRef("services", ref.namespace, textAt(backend, "service", "name")),
+      port: numberAt(backend, "service", "port", "number") ?? (textAt(backend, "service", "port", "name") || undefined),
+    }))
+    // With this port name, a controller takes the action from an annotation, and the Service is only a label for it.
+    .filter(({ service, port }) => service.name !== "" && port !== "use-annotation");
 }
 
 /** The other objects that an Ingress, a route or a Gateway names: its class, its Gateways and its TLS Secrets. */

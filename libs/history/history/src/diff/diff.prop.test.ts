@@ -1,7 +1,7 @@
 // Proves on random objects that a revert is exact and keeps unrelated changes, and that the YAML and its patches say
 // what the objects do.
 import { type JsonObject, type JsonValue, parseYaml } from "@keelson/api";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { fieldChanges } from "./field-changes.ts";
 import { patchLines } from "./patch-lines.ts";
@@ -43,8 +43,8 @@ const { object } = fc.letrec<{ value: JsonValue; object: JsonObject }>((tie) => 
   ),
 }));
 
-test("reverting the last change gives the earlier object", () => {
-  fc.assert(
+test("reverting the last change gives the earlier object", async () => {
+  await fc.assert(
     fc.property(object, object, object, (first, second, third) => {
       const edits = [
         { before: first, after: second },
@@ -56,8 +56,8 @@ test("reverting the last change gives the earlier object", () => {
   );
 });
 
-test("the YAML lines parse as the object, and each names its field", () => {
-  fc.assert(
+test("the YAML lines parse as the object, and each names its field", async () => {
+  await fc.assert(
     fc.property(object, (value) => {
       const lines = yamlLines({ root: value });
       expect(parseYaml(`${lines.map(({ text }) => text).join("\n")}\n`)).toMatchObject({
@@ -70,8 +70,8 @@ test("the YAML lines parse as the object, and each names its field", () => {
   );
 });
 
-test("a patch has marked lines exactly if a field changed", () => {
-  fc.assert(
+test("a patch has marked lines exactly if a field changed", async () => {
+  await fc.assert(
     fc.property(object, object, (before, after) => {
       expect(patchLines({ before, after }).some(({ mark }) => mark !== " ")).toBe(
         fieldChanges(before, after).length > 0,

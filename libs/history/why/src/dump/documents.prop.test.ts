@@ -1,6 +1,6 @@
 // Proves that documents come back as they were written.
 import { objectAt } from "@keelson/api";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
 import { documentsIn, splitLogs } from "./documents.ts";
@@ -11,8 +11,8 @@ const text = fc
   .map((parts) => parts.join(""));
 const list = fc.record({ items: fc.array(fc.record({ data: text }), { maxLength: 3 }), kind: fc.constant("List") });
 
-test("lists and the logs between them are told apart, whatever their texts", () => {
-  fc.assert(
+test("lists and the logs between them are told apart, whatever their texts", async () => {
+  await fc.assert(
     fc.property(fc.array(list, { minLength: 1, maxLength: 3 }), text, fc.boolean(), (lists, log, isJson) => {
       const marked = ["START", "END"].map((word) => `==== ${word} logs for container c of pod n/p ====\n`).join(log);
       const written = lists.map((one) =>

@@ -1,6 +1,6 @@
 // Proves that names and headers survive a round trip, that names sort by revision, and that other input is rejected.
 import { AppError } from "@keelson/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { metaOf, parseHeader, segmentHeaderOf } from "./headers.ts";
 import { type FileName, formatFileName, parseFileName, segmentKinds, storeTag } from "./names.ts";
@@ -19,8 +19,8 @@ const name: fc.Arbitrary<FileName> = fc
   })
   .map((fields) => ({ ...fields, first: Math.min(fields.first, fields.last) }));
 
-test("a name is read as it was written, and sorts by its first revision", () => {
-  fc.assert(
+test("a name is read as it was written, and sorts by its first revision", async () => {
+  await fc.assert(
     fc.property(name, revision, (one, first) => {
       const file = formatFileName(one);
       expect(parseFileName(file)).toEqual({ ...one, file });
@@ -30,8 +30,8 @@ test("a name is read as it was written, and sorts by its first revision", () => 
   );
 });
 
-test("an altered name is rejected, or is exactly another name", () => {
-  fc.assert(
+test("an altered name is rejected, or is exactly another name", async () => {
+  await fc.assert(
     fc.property(name, fc.nat(100), fc.stringMatching(/^[0-9a-z.\-/\n]{0,2}$/), (one, at, inserted) => {
       const file = formatFileName(one);
       const altered = file.slice(0, at) + inserted + file.slice(at + 1);
@@ -42,7 +42,7 @@ test("an altered name is rejected, or is exactly another name", () => {
   );
 });
 
-test("a header with any other value in a field is accepted whole or called damaged", () => {
+test("a header with any other value in a field is accepted whole or called damaged", async () => {
   const parts = [{ first: 2, last: 3, bytes: 9 }];
   const fields = { file: "f", stateHash: 1, leases: { 7: 60 }, meta: "", parts, auth: "", tags: {}, gapAfter: 1 };
   const read = (header: object): unknown => {
@@ -51,7 +51,7 @@ test("a header with any other value in a field is accepted whole or called damag
   };
   expect(read(fields)).toEqual(fields);
   let rejected = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...Object.keys(fields), "manifest"), fc.jsonValue({ maxDepth: 2 }), (field, value) => {
       const header = JSON.parse(JSON.stringify({ ...fields, [field]: value })) as object;
       try {

@@ -1,7 +1,7 @@
 // Proves for generated interleavings of three machines that none encrypts with a key that another lacks, that Secrets are
 // rewritten only once all encrypt with the newest key, and that every rotation ends.
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   emptyKeyring,
@@ -79,13 +79,13 @@ const action = fc.record({
 });
 const roundsToFinish = 5;
 
-test("no machine encrypts with a key that another lacks, and every rotation ends", () => {
+test("no machine encrypts with a key that another lacks, and every rotation ends", async () => {
   let rotations = 0;
   const events = fc.array(fc.oneof({ arbitrary: action, weight: 6 }, fc.constant("round" as const)), {
     maxLength: 80,
     size: "max",
   });
-  fc.assert(
+  await fc.assert(
     fc.property(events, (all) => {
       const cluster = new Cluster();
       for (const event of all) {

@@ -1,6 +1,6 @@
 // Whatever a registries file holds, it is rejected with a message, or gives files inside their directory and one line per value.
 import { AppError } from "@keelson/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { parseRegistries } from "./registries-file.ts";
 import { hostFiles, registrySection } from "./registry-config.ts";
@@ -22,7 +22,7 @@ const file = fc.record({
   configs: byHost(fc.record({ auth: fc.record({ username: text, password: text }) })),
 });
 
-test("no file escapes containerd's configuration", () => {
+test("no file escapes containerd's configuration", async () => {
   let accepted = 0;
   const property = fc.property(file, (value) => {
     let registries;
@@ -37,6 +37,6 @@ test("no file escapes containerd's configuration", () => {
     const logins = Object.values(registries.configs).filter(({ auth }) => auth !== undefined).length;
     expect(registrySection(registries, "/hosts").split("\n")).toHaveLength(3 + 3 * logins);
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
   expect(accepted).toBeGreaterThan(30);
 });

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { tarMembers } from "./tar-members.ts";
 
@@ -24,7 +24,7 @@ test.each(["ustar", "pax", "gnu"])("%s", async (format) => {
   expect(members?.get(`${directory}/link`)).toEqual({ kind: "symlink", target: `${directory}/${name}` });
 
   const changes = fc.array(fc.tuple(fc.nat(tar.length - 1), fc.nat(255)), { maxLength: 3 });
-  const property = fc.asyncProperty(changes, fc.nat(tar.length), async (edits, cut) => {
+  const property = fc.property(changes, fc.nat(tar.length), async (edits, cut) => {
     const bytes = Buffer.from(tar);
     for (const [at, byte] of edits) bytes[at] = byte;
     for (const member of (await membersOf(bytes.subarray(0, cut)))?.values() ?? [])

@@ -39,7 +39,8 @@ export class FolderScanner {
     let entries = 0;
     const visit = (name: string, depth: number): void => {
       try {
-        const stats = statSync(join(this.#folder, name), { throwIfNoEntry: name !== "" });
+        const stats =
+          name === "" ? statSync(this.#folder, { throwIfNoEntry: false }) : statSync(join(this.#folder, name));
         if (stats === undefined) return;
         if (!stats.isDirectory()) {
           const file = this.#look(name, stats, nowMs);

@@ -1,7 +1,7 @@
 // Proves that discovery messages survive a round trip, and that no datagram throws or smuggles text into a file.
 import { must } from "@keelson/base";
 import type { MachineSettings } from "@keelson/lifecycle";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { announcementOf, decodeMessage, encodeMessage, senderOf } from "./discovery-message.ts";
 
@@ -25,8 +25,8 @@ const message = fc
     ...(superseded && { superseded }),
   }));
 
-test("a message comes back as it was sent", () => {
-  fc.assert(
+test("a message comes back as it was sent", async () => {
+  await fc.assert(
     fc.property(message, (sent) => {
       expect(decodeMessage(encodeMessage(sent))).toEqual(sent);
     }),
@@ -49,12 +49,12 @@ test("an announcement has the fields that every release reads", () => {
   expect(sent(true, false)).toEqual({ ...ofWorker, machine: { ...ofWorker.machine, apiServer: "10.0.0.1:6443" } });
 });
 
-test("any bytes, and any JSON, are rejected without an exception", () => {
+test("any bytes, and any JSON, are rejected without an exception", async () => {
   const datagram = fc.oneof(
     fc.uint8Array(),
     fc.json().map((text) => Buffer.from(text)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(datagram, (bytes) => {
       expect(decodeMessage(bytes)).toBeUndefined();
     }),
@@ -62,10 +62,10 @@ test("any bytes, and any JSON, are rejected without an exception", () => {
   );
 });
 
-test("whatever a field holds, what is accepted is safe in a hosts file and in a URL", () => {
+test("whatever a field holds, what is accepted is safe in a hosts file and in a URL", async () => {
   const field = fc.constantFrom("name", "address", "apiServer");
   const value = fc.oneof(fc.jsonValue(), fc.constantFrom("a b", "a\n10.0.0.9 b", "10.0.0.1:1/x", '10.0.0.1"'));
-  fc.assert(
+  await fc.assert(
     fc.property(message, field, value, (sent, key, odd) => {
       const changed = { v: 1, ...sent, machine: { ...sent.machine, [key]: odd } };
       const machine = decodeMessage(Buffer.from(JSON.stringify(changed)))?.machine;

@@ -1,5 +1,5 @@
 // Proves that a report survives its encoding, and that the reader copes with whatever a node writes.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeReport, encodeReport } from "./machine-report.ts";
 
@@ -7,12 +7,12 @@ const seeded = { seed: 1, numRuns: 300 };
 const text = fc.string({ unit: "binary", maxLength: 20 });
 const texts = fc.array(text, { maxLength: 20 });
 
-test("decoding undoes encoding", () => {
+test("decoding undoes encoding", async () => {
   const store = fc.record({ role: fc.constantFrom("leader", "learner", "down"), voters: texts });
   const role = fc.constantFrom("control-plane", "worker");
   const problems = fc.array(fc.record({ check: text, message: text, remedy: text }), { maxLength: 3 });
   const reports = fc.record({ role, address: text, version: text, notReady: texts, warnings: texts, problems, store });
-  fc.assert(
+  await fc.assert(
     fc.property(reports, (report) => {
       expect(decodeReport(encodeReport(report))).toEqual(report);
     }),
@@ -20,7 +20,7 @@ test("decoding undoes encoding", () => {
   );
 });
 
-test("any value in any field gives a well-formed report or none", () => {
+test("any value in any field gives a well-formed report or none", async () => {
   const field = fc.constantFrom("format", "role", "address", "version", "notReady", "warnings", "problems", "store");
   const check = (name: string, value: unknown): void => {
     const report = decodeReport(
@@ -34,5 +34,5 @@ test("any value in any field gives a well-formed report or none", () => {
       ),
     ).toEqual([]);
   };
-  fc.assert(fc.property(field, fc.jsonValue(), check), seeded);
+  await fc.assert(fc.property(field, fc.jsonValue(), check), seeded);
 });

@@ -137,14 +137,15 @@ function chunksOf(entry: OutputChunk): ReadonlySet<string> {
 
 function linesOf({ code, map }: OutputChunk): SourceLines {
   if (map === null) return { sources: [], lines: [] };
-  const origins = new SourceMap({ ...map, file: "", sourceRoot: "", sourcesContent: [] });
-  const numbers = new Map(map.sources.map((source, i) => [source, i + 1]));
+  const sources = map.sources.map((source) => source ?? "");
+  const origins = new SourceMap({ ...map, sources, file: "", sourceRoot: "", sourcesContent: [] });
+  const numbers = new Map(sources.map((source, i) => [source, i + 1]));
   const lines = code.split("\n").flatMap((text, line) => {
     const origin = origins.findEntry(line, text.search(/\S|$/));
     const isKnown = "originalSource" in origin && origin.generatedLine === line;
     return isKnown ? [numbers.get(origin.originalSource) ?? 0, origin.originalLine + 1] : [0, 0];
   });
-  return { sources: map.sources, lines };
+  return { sources, lines };
 }
 
 /** Includes the package manifests, which determine how imports resolve, and the versions of third-party modules. */

@@ -1,4 +1,4 @@
-// Names this process for `top`, `ps -o comm` and the kernel's OOM report, where Node 24 calls every process `MainThread`.
+// Names this process for `top`, `ps -o comm` and the kernel's OOM report, where Node.js gives every process the same name.
 // Setting `process.title` instead would overwrite the command line, by which supervisors and operators find a process.
 import { writeFileSync } from "node:fs";
 

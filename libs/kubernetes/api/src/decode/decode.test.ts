@@ -1,7 +1,7 @@
 // Tests decoding of request bodies: JSON, YAML and protobuf give the same object, type errors have upstream's messages,
 // and hostile bodies are harmless.
 import { must, utf8 } from "@keelson/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { builtinKinds } from "../kinds/builtin-kinds.ts";
 import { encodeProtobufObject } from "../protobuf/encode-protobuf.ts";
@@ -189,9 +189,9 @@ describe("a body", () => {
 
 describe("garbage", () => {
   const types = ["application/json", "application/yaml", "application/vnd.kubernetes.protobuf"];
-  it("is refused with 400, whatever it is", () => {
+  it("is refused with 400, whatever it is", async () => {
     const bytes = fc.oneof(fc.uint8Array({ maxLength: 64 }), fc.string().map(utf8), fc.json().map(utf8));
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, fc.constantFrom(...types), fc.boolean(), (body, type, magic) => {
         const input = magic ? new Uint8Array([0x6b, 0x38, 0x73, 0, ...body]) : body;
         const result = decode(input, type);
@@ -203,16 +203,16 @@ describe("garbage", () => {
 });
 
 describe("the parser", () => {
-  it("agrees with JSON.parse", () => {
-    fc.assert(
+  it("agrees with JSON.parse", async () => {
+    await fc.assert(
       fc.property(fc.json(), (text) => {
         const parsed = parseJson(text);
         expect(parsed.ok && JSON.stringify(parsed.value)).toBe(JSON.stringify(JSON.parse(text)));
       }),
     );
   });
-  it("refuses what JSON.parse refuses", () => {
-    fc.assert(
+  it("refuses what JSON.parse refuses", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.constantFrom(...'{}[]",:0-1.e\\ut nfalse \n'.split(""))), (letters) => {
         const text = letters.join("");
         let fine = true;
@@ -233,9 +233,9 @@ describe("every built-in kind", () => {
     ({ gvk, fields }) =>
       gvk !== undefined && !/^apiregistration|\.keelson\.io$/.test(gvk.group) && fields !== undefined,
   );
-  it("survives the round trip through protobuf", () => {
+  it("survives the round trip through protobuf", async () => {
     for (const { name } of named)
-      fc.assert(
+      await fc.assert(
         fc.property(arbitraryValue({ of: "definition", name }), (input) => {
           const first = conform(input, name);
           if (!first.ok) throw new Error(`${name}: ${first.message}`);

@@ -1,5 +1,5 @@
 // Proves that YAML scalars have the types that kube-apiserver 1.34 gives them, and that YAML responses read back equal.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { parseYaml } from "./yaml-parser.ts";
@@ -20,7 +20,7 @@ test.each([
   expect(read(source)).toBe(json);
 });
 
-test("a string is read back as itself, also by a YAML 1.1 or 1.2 library", () => {
+test("a string is read back as itself, also by a YAML 1.1 or 1.2 library", async () => {
   const parts = fc.constantFrom("", "0", "1", "8", "_", ".", ":", "-", "x", "o", "e", "y", "on", "~", "inf", "<<", " ");
   const text = fc.array(parts, { maxLength: 4 }).map((all) => all.join(""));
   const check = (value: string): void => {
@@ -29,5 +29,5 @@ test("a string is read back as itself, also by a YAML 1.1 or 1.2 library", () =>
     expect(read(written)).toBe(JSON.stringify(object));
     for (const version of ["1.1", "1.2"] as const) expect(parse(formatYaml([value]), { version })).toEqual([value]);
   };
-  fc.assert(fc.property(text, check), { seed: 1, numRuns: 500 });
+  await fc.assert(fc.property(text, check), { seed: 1, numRuns: 500 });
 });

@@ -1,5 +1,5 @@
 // Proves that the quorums of a lease and of a fence always share a witness, who the witnesses are, and which pods can be fenced.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Node, PersistentVolumeSpec, Pod, PodSpec } from "../gen/core-v1.ts";
 import type { CSIDriver } from "../gen/storage-v1.ts";
@@ -46,7 +46,7 @@ describe("quorums", () => {
     expect(["first", "second"].map((bootID) => hasFenceConsent(booted(bootID), witness))).toEqual([true, false]);
   });
 
-  test("any other text in the annotations reads as absent", () => {
+  test("any other text in the annotations reads as absent", async () => {
     const texts = fc.oneof(fc.string(), fc.json(), fc.constant('{"pods":[{"uid":"a","ips":["}"]}],"witnesses":[]}'));
     const property = fc.property(texts, (text) => {
       const annotations = Object.fromEntries(Object.values(fenceAnnotations).map((name) => [name, text]));
@@ -54,7 +54,7 @@ describe("quorums", () => {
       expect(fenceLeaseOf(node) ?? fenceOf(node) ?? fenceConsentOf(node, "constructor")).toBeUndefined();
       expect(proposedWitnessesOf(node)).toEqual([]);
     });
-    fc.assert(property, { seed: 1 });
+    await fc.assert(property, { seed: 1 });
   });
 });
 

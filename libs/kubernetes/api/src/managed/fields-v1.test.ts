@@ -1,5 +1,5 @@
 // Tests that field sets share equal subtrees, and only those.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { readFieldsV1, writeFieldsV1 } from "./fields-v1.ts";
 
@@ -13,7 +13,7 @@ test("pods with different addresses share the rest", () => {
   expect(a?.["f:podIPs"]).not.toEqual(b?.["f:podIPs"]);
 });
 
-test("every set comes back as it was, among very many that look alike", () => {
+test("every set comes back as it was, among very many that look alike", async () => {
   const element = fc.constantFrom("f:a", "f:b", "f:a0 3 f:b", "v:1", `f:${"long".repeat(200)}`);
   const tree = (depth: number): fc.Arbitrary<object> =>
     depth === 0
@@ -21,7 +21,7 @@ test("every set comes back as it was, among very many that look alike", () => {
       : fc
           .tuple(fc.dictionary(element, tree(depth - 1), { maxKeys: 3 }), fc.boolean())
           .map(([children, self]) => (self && Object.keys(children).length > 0 ? { ".": {}, ...children } : children));
-  fc.assert(
+  await fc.assert(
     fc.property(tree(3), (json) => {
       expect(again(json)).toEqual(json);
     }),

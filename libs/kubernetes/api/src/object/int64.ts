@@ -4,12 +4,6 @@
 export const int64Max = 2n ** 63n - 1n;
 const int64Min = -(2n ** 63n);
 
-/** JSON source text access (ES2026), which TypeScript's library does not declare yet. */
-const exactJson = JSON as unknown as {
-  rawJSON(text: string): unknown;
-  parse(text: string, revive: (key: string, value: unknown, context: { readonly source?: string }) => unknown): unknown;
-};
-
 /** The JSON value of an integer. One beyond the int64 range becomes a double, as it does in Go. */
 export function integerOf(value: bigint): number | bigint {
   const rounded = Number(value);
@@ -26,7 +20,7 @@ export function numberOfLiteral(literal: string): number | bigint {
 /** Like JSON.parse, but every int64 keeps its value. */
 export function parseExactJson(text: string): unknown {
   if (!longNumber.test(text)) return JSON.parse(text);
-  return exactJson.parse(text, (_key, value, { source }) =>
+  return JSON.parse(text, (_key, value, { source }) =>
     typeof value === "number" && source !== undefined ? numberOfLiteral(source) : value,
   );
 }
@@ -44,7 +38,7 @@ function serializeBigInts(): void {
     configurable: true,
     writable: true,
     value(this: bigint): unknown {
-      return exactJson.rawJSON(this.toString());
+      return JSON.rawJSON(this.toString());
     },
   });
 }

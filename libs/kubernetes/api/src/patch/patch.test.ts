@@ -1,6 +1,6 @@
 // Tests the three patch types on the bodies that kubectl sends, and that none can corrupt or escape the object.
 import { utf8 } from "@keelson/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { applyPatch, patchMediaTypes } from "./apply-patch.ts";
 import { jsonPatch } from "./json-patch.ts";
@@ -186,8 +186,8 @@ describe("JSON patch", () => {
 });
 
 describe("merge patch", () => {
-  it("makes a patch of itself harmless, and null removes", () => {
-    fc.assert(
+  it("makes a patch of itself harmless, and null removes", async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.string(), fc.jsonValue()), (value) => {
         const noNulls = JSON.parse(
           JSON.stringify(value, (_, inner: unknown) => (inner === null ? 0 : inner)),

@@ -1,5 +1,5 @@
 // Tests that any stored value encodes to a readable message, so that one bad object cannot break every watch.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { must } from "@keelson/base";
 import { expect, test } from "vitest";
 import { decodeProtobuf } from "./decode-protobuf.ts";
@@ -11,10 +11,10 @@ const throughProtobuf = (name: string, value: Record<string, unknown>) =>
 
 test.each(["core.v1.PodSpec", "meta.v1.ObjectMeta", "core.v1.Secret", "core.v1.ServicePort", "core.v1.NodeStatus"])(
   "%s with any JSON in each field",
-  (name) => {
+  async (name) => {
     const { fields } = must(findMessage(name), "there is such a message");
     const values = fc.record(Object.fromEntries(fields.map(({ json }) => [json, fc.jsonValue({ maxDepth: 2 })])));
-    fc.assert(
+    await fc.assert(
       fc.property(values, (value) => throughProtobuf(name, value).ok),
       { seed: 1, numRuns: 50 },
     );

@@ -1,5 +1,5 @@
 // Tests the parser of address pools, and that allocation visits each address of a range once.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type AddressPool, firstFreeAddress, parseAddressPool, poolContains, poolOverlaps } from "./address-pool.ts";
 
@@ -17,11 +17,11 @@ test.each([
   "::ffff:10.0.0.1",
 ])("%j is rejected", (item) => expect(parseAddressPool([item])).toContain(`"${item}"`));
 
-test("any text is a pool or an error message", () => {
+test("any text is a pool or an error message", async () => {
   const text = fc.array(fc.oneof(fc.ipV4(), fc.ipV6(), fc.constantFrom("-", "/", "24", "0", ":", " ")), {
     maxLength: 4,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(text, (parts) => {
       const pool = parseAddressPool([parts.join("")]);
       if (typeof pool === "string") return;

@@ -1,5 +1,5 @@
 // Tests parsing and canonical formatting of quantities, times, durations and bytes.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { formatDuration, parseDuration } from "@keelson/base";
 import { humanAge } from "./duration.ts";
@@ -48,12 +48,12 @@ describe("quantity", () => {
   it.each(["", "1x", "Mi", "1 Mi", "1mi", "--1", "1.2.3", "e3", "."])("refuses %j", (text) =>
     expect(parseQuantity(text)).toBeUndefined(),
   );
-  it("is stable: the canonical form parses to the same amount and prints the same", () => {
+  it("is stable: the canonical form parses to the same amount and prints the same", async () => {
     const text = fc.tuple(
       fc.bigInt(-(10n ** 15n), 10n ** 15n),
       fc.constantFrom("", "m", "k", "M", "Ki", "Mi", "Gi", "n", "u", "e2", "e-3"),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(text, ([amount, suffix]) => {
         const quantity = quantityOf(`${amount}${suffix}`);
         const printed = formatQuantity(quantity);

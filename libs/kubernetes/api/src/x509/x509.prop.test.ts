@@ -1,5 +1,5 @@
 // Tests that certificates and requests are read correctly, and that damaged ones never cause an exception.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { pemBlocks, pemCertificates } from "@keelson/base";
 import { caCertificate, nodeRequests } from "../../testing/certificates.ts";
@@ -30,7 +30,7 @@ test("text around blocks, headers, line endings and other blocks are dropped", (
   ]);
 });
 
-test("a truncated input is rejected, and a changed one does not throw", () => {
+test("a truncated input is rejected, and a changed one does not throw", async () => {
   const damage = fc.tuple(fc.constantFrom(certificate, request), fc.nat(), fc.nat(255));
   const check = ([der, position, byte]: [Uint8Array, number, number]): void => {
     const at = position % der.length;
@@ -38,5 +38,5 @@ test("a truncated input is rejected, and a changed one does not throw", () => {
     const changed = der.with(at, byte);
     keyTypeOf((parseCertificate(changed) ?? parseCertificateRequest(changed))?.publicKey ?? changed);
   };
-  fc.assert(fc.property(damage, check), { seed: 1, numRuns: 2_000 });
+  await fc.assert(fc.property(damage, check), { seed: 1, numRuns: 2_000 });
 });

@@ -1,5 +1,5 @@
 // Proves the small parsers of the library on random input: what is printed is read again, and nothing makes them throw.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { Cel } from "../mod.ts";
 import { Duration, parseGoDuration, parseTimestamp, Timestamp } from "../runtime/time.ts";
@@ -7,7 +7,7 @@ import { formatAddress, parseAddress } from "./address-bits.ts";
 
 const settings = { seed: 14, numRuns: 300 };
 
-it("addresses are read as they were printed", () => {
+it("addresses are read as they were printed", async () => {
   const addresses = fc.oneof(
     fc.bigInt({ min: 0n, max: 2n ** 32n - 1n }).map((bits) => ({ family: 4 as const, bits })),
     fc.bigInt({ min: 0n, max: 2n ** 128n - 1n }).map((bits) => ({ family: 6 as const, bits })),
@@ -17,7 +17,7 @@ it("addresses are read as they were printed", () => {
       bits: groups.reduce<bigint>((bits, group) => (bits << 16n) | group, 0n),
     })),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(addresses, (address) => {
       expect(parseAddress(formatAddress(address))).toEqual(address);
     }),
@@ -25,9 +25,9 @@ it("addresses are read as they were printed", () => {
   );
 });
 
-it("durations and timestamps are read as they were printed", () => {
+it("durations and timestamps are read as they were printed", async () => {
   const nanos = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });
-  fc.assert(
+  await fc.assert(
     fc.property(nanos, fc.integer({ min: -1_439, max: 1_439 }), (value, offsetMinutes) => {
       expect(parseGoDuration(new Duration(value).toString())?.nanos).toBe(value);
       expect(parseTimestamp(new Timestamp(value, offsetMinutes).toString())?.nanos).toBe(value);
@@ -36,14 +36,14 @@ it("durations and timestamps are read as they were printed", () => {
   );
 });
 
-it("no text makes a test function fail", () => {
+it("no text makes a test function fail", async () => {
   const cel = new Cel({ text: { kind: "string" } });
   const all = cel.compile(
     "[isURL(text), isIP(text), isCIDR(text), isSemver(text), isSemver(text, true), isQuantity(text)].size() == 6",
   );
   if (!all.ok) throw new Error(all.problem);
   const texts = fc.oneof(fc.string({ unit: "binary" }), fc.stringMatching(/^[0-9a-f:./%?=v-]{0,40}$/));
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       expect(all.program.run({ text })).toMatchObject({ ok: true, value: true });
     }),

@@ -1,5 +1,5 @@
 // Proves on random input that compiling and evaluating never throws, and that literals and precedence are read correctly.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { Cel } from "../mod.ts";
 
@@ -57,7 +57,7 @@ const { term } = fc.letrec<{ term: string }>((tie) => {
   };
 });
 
-it("no text makes compilation or evaluation throw", () => {
+it("no text makes compilation or evaluation throw", async () => {
   const tokens = fc.array(fc.constantFrom(...atoms, ...Array.from("()[]{}.,?:!-'\"\\`"), "has", "in", ".all("));
   const texts = fc.oneof(
     term,
@@ -65,7 +65,7 @@ it("no text makes compilation or evaluation throw", () => {
     fc.string({ unit: "binary" }),
     tokens.map((parts) => parts.join("")),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(texts, fc.boolean(), (text, isNew) => {
       expect(evaluate(text, isNew)).not.toBeUndefined();
     }),
@@ -73,8 +73,8 @@ it("no text makes compilation or evaluation throw", () => {
   );
 });
 
-it("a quoted string is read as it was", () => {
-  fc.assert(
+it("a quoted string is read as it was", async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: "binary" }), (text) => {
       expect(evaluate(JSON.stringify(text))).toBe(text);
     }),
@@ -82,9 +82,9 @@ it("a quoted string is read as it was", () => {
   );
 });
 
-it("multiplication binds tighter than subtraction, which groups from the left", () => {
+it("multiplication binds tighter than subtraction, which groups from the left", async () => {
   const number = fc.bigInt({ min: -1_000n, max: 1_000n });
-  fc.assert(
+  await fc.assert(
     fc.property(number, number, number, number, (a, b, c, d) => {
       expect(evaluate(`${a} - ${b} * ${c} - ${d}`)).toBe(a - b * c - d);
     }),

@@ -36,7 +36,7 @@ export function parse(source: string, { allowsBind }: { readonly allowsBind: boo
   let level = [root];
   for (let depth = 0; level[0] !== undefined; depth++) {
     if (depth > treeDepthMax) throw new FatalIssue(level[0].at, "max recursion depth exceeded");
-    level = level.flatMap(childrenOf);
+    level = level.flatMap((expr): readonly Expr[] => childrenOf(expr));
   }
   return root;
 }

@@ -1,5 +1,5 @@
 // Proves that sharing changes identities only.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { shareWith } from "./share.ts";
 
@@ -10,7 +10,7 @@ it("shares the equal parts", () => {
   expect(value).toEqual({ name: "b", spec: { containers: [{ image: "web" }], nodeName: "n2" } });
 });
 
-it("leaves both values as they were", () => {
+it("leaves both values as they were", async () => {
   // Few names and values, so that the two often agree in parts.
   const { json } = fc.letrec((tie) => ({
     json: fc.oneof(
@@ -27,5 +27,5 @@ it("leaves both values as they were", () => {
     expect(shareWith(JSON.parse(a), like)).toEqual(JSON.parse(a));
     expect(JSON.stringify(like)).toBe(JSON.stringify(JSON.parse(b)));
   });
-  fc.assert(property, { seed: 1, numRuns: 2_000 });
+  await fc.assert(property, { seed: 1, numRuns: 2_000 });
 });

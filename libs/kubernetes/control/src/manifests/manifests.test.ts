@@ -2,7 +2,7 @@
 import { keyOf, type ObjectLike, resources } from "@keelson/api";
 import { utf8 } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { ApiClient } from "../client/contract.ts";
 import { ManifestApplier } from "./applier.ts";
@@ -51,7 +51,7 @@ test.each([
 
 test("no document is lost or invented, whatever its text holds", async () => {
   const line = fc.constantFrom("---", "...", "%YAML 1.1", "# c", "a: b", "--- x");
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(fc.array(line, { minLength: 1 }), { maxLength: 4 }),
     fc.constantFrom("", "...\n", "---\n"),
     async (texts, end) => {

@@ -1,6 +1,6 @@
 // Proves that in a rotation on demand no machine ever meets a certificate that it does not trust, in whatever order machines
 // and the coordinator run; that control planes restart one at a time; and whom the coordinator waits for.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   nextMachinePhase,
@@ -32,7 +32,7 @@ function coordinate(progress: RotationProgress, machines: readonly RotationMachi
   return progress;
 }
 
-test("every order of events is safe, and ends", () => {
+test("every order of events is safe, and ends", async () => {
   const everyone = [0, 1, 2, 3, 4, 5];
   const fair = Array.from({ length: 20 }, () => everyone).flat();
   const orders = fc.array(fc.constantFrom(...everyone), { minLength: 100, maxLength: 300 });
@@ -53,7 +53,7 @@ test("every order of events is safe, and ends", () => {
     // A worker gets no keys, although it offers a public key here.
     expect([progress.phase, Object.keys(progress.recipients)]).toEqual(["done", ["cp1", "cp2", "cp3"]]);
   });
-  fc.assert(property, { seed: 1, numRuns: 50 });
+  await fc.assert(property, { seed: 1, numRuns: 50 });
 });
 
 test("a silent machine is named before any key is created, unless it is skipped", () => {

@@ -3,7 +3,7 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Duplex, PassThrough } from "node:stream";
+import { duplexPair } from "node:stream";
 import { connect, createServer } from "node:tls";
 import { afterAll, expect, test } from "vitest";
 import { ensureCas, ensureServiceAccountKey } from "../ca-files.ts";
@@ -33,11 +33,10 @@ function snapshot(): { readonly server: Side; readonly client: Side } {
 
 /** Whether the client accepts the server, and the server the client. */
 async function handshake(server: Side, client: Side): Promise<readonly boolean[]> {
-  const [up, down] = [new PassThrough(), new PassThrough()];
+  const [accepted, socket] = duplexPair();
   const listener = createServer({ ...server, requestCert: true, rejectUnauthorized: false });
   const byServer = new Promise<boolean>((resolve) => listener.on("secureConnection", (one) => resolve(one.authorized)));
-  listener.emit("connection", Duplex.from({ readable: up, writable: down }));
-  const socket = Duplex.from({ readable: down, writable: up });
+  listener.emit("connection", accepted);
   const connection = connect({ ...client, socket, servername: "m1", rejectUnauthorized: false });
   const byClient = new Promise<boolean>((resolve) =>
     connection.on("secureConnect", () => resolve(connection.authorized)),

@@ -1,6 +1,6 @@
 // Proves that no damaged configuration file makes the reader throw, and that an accepted one can schedule a pod.
 import { createPrng } from "@keelson/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { randomNode, randomPod } from "../../test/random-cluster.ts";
 import { ClusterCache } from "../cluster/cluster-cache.ts";
@@ -39,9 +39,9 @@ const valid = {
   extenders: [{ urlPrefix: "https://extender/x", tlsConfig: { caData: "YQ==" }, managedResources: [{ name: "a/b" }] }],
 };
 
-test("a file with any one value replaced is rejected, or works", () => {
+test("a file with any one value replaced is rejected, or works", async () => {
   expect(readSchedulerConfiguration(valid)).toMatchObject({ ok: true, warnings: [] });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(70), fc.jsonValue({ maxDepth: 2 }), (position, replacement) => {
       let seen = 0;
       const damaged = JSON.stringify(valid, (_, value: unknown) => (seen++ === position ? replacement : value));

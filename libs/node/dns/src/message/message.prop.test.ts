@@ -1,7 +1,7 @@
 // Proves that messages round-trip, that another implementation decodes them the same way, and that no input makes the
 // decoder throw.
 import packet from "dns-packet";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Answerer } from "../answerer.ts";
 import { payloadBytesMax } from "../limits.ts";
@@ -53,8 +53,8 @@ const message: fc.Arbitrary<Message> = fc.record({
   }),
 });
 
-test("a message is the same after the way to bytes and back, and others read the same names", () => {
-  fc.assert(
+test("a message is the same after the way to bytes and back, and others read the same names", async () => {
+  await fc.assert(
     fc.property(message, (original) => {
       const { bytes } = encodeMessage(original);
       expect(decodeMessage(bytes)).toEqual(original);
@@ -98,9 +98,9 @@ const strange = fc.oneof(
     }),
 );
 
-test("any input gets a valid response that fits, is forwarded, or is ignored", () => {
+test("any input gets a valid response that fits, is forwarded, or is ignored", async () => {
   const seen = { answer: 0, forwarded: 0, silence: 0, passed: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(strange, (bytes) => {
       decodeMessage(bytes);
       if (readUpstreamResponse(bytes, query) !== undefined) seen.passed++;

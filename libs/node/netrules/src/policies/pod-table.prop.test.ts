@@ -1,7 +1,7 @@
 // Proves for random clusters that the nodes' rules allow exactly the packets that the NetworkPolicy API documentation
 // allows, and that an incremental update gives the same table as a full write.
 import { addressToNumber, numberToAddress } from "@keelson/api";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { arbitraryCluster, everyPacket, nodeOf } from "../../testing/arbitrary-cluster.ts";
 import { NftReader, type Packet } from "../../testing/nft-reader.ts";
@@ -38,10 +38,10 @@ function toIpv6(text: string): string {
   });
 }
 
-it("has the same rules for IPv6 as for IPv4", () => {
+it("has the same rules for IPv6 as for IPv4", async () => {
   const commands = (table: NftTable): string =>
     replaceTable("TABLE", table).replace(/^add element TABLE inside .*\n/m, "");
-  fc.assert(
+  await fc.assert(
     fc.property(arbitraryCluster, (cluster) => {
       // The blocks that are IPv6 already become IPv4, so that they stay foreign to the table.
       const moved = JSON.stringify(cluster).replaceAll(/"[^"]*::[^"]*"|"[\d./]+"/g, (text) =>
@@ -56,9 +56,9 @@ it("has the same rules for IPv6 as for IPv4", () => {
   );
 });
 
-it("passes what the documentation lets pass, and nothing else", () => {
+it("passes what the documentation lets pass, and nothing else", async () => {
   const seen = { passed: 0, stopped: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(arbitraryCluster, fc.nat(packetsStep - 1), (cluster, first) => {
       const nodes = { n1: new NftReader(), n2: new NftReader() };
       for (const node of ["n1", "n2"] as const) nodes[node].run(replaceTable(name, tableOf(node, cluster)));
@@ -76,8 +76,8 @@ it("passes what the documentation lets pass, and nothing else", () => {
   expect(seen.stopped).toBeGreaterThan(500);
 });
 
-it("comes from any state to any other as if it had started there", () => {
-  fc.assert(
+it("comes from any state to any other as if it had started there", async () => {
+  await fc.assert(
     fc.property(fc.array(arbitraryCluster, { minLength: 2, maxLength: 4 }), (states) => {
       const changed = new NftReader();
       let present = tableOf("n1", states[0] as Cluster);

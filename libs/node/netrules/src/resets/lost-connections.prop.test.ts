@@ -1,5 +1,5 @@
 // Proves that exactly the open connections with a lost pod are found, whatever else conntrack prints.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { lostConnectionsIn } from "./lost-connections.ts";
 
@@ -16,7 +16,7 @@ const entry = fc.record({
   noise: fc.string(),
 });
 
-test("each connection is found once, with the side that survives", () => {
+test("each connection is found once, with the side that survives", async () => {
   const property = fc.property(fc.array(entry), (entries) => {
     const lines = entries.map(
       ({ state, client, dialed, server, between, noise }, i) =>
@@ -30,5 +30,5 @@ test("each connection is found once, with the side that survives", () => {
     const survivors = [...lostConnectionsIn(lines.join("\n"), nodes)].map(([, { survivor }]) => survivor);
     expect(survivors.map(({ role, own, peer }) => `${role} ${own.port} ${peer.port}`)).toEqual(expected);
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });

@@ -1,5 +1,5 @@
 // Proves that each address has one canonical form, and that the prefixes of a set never overlap.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { addressesOf, coversAddress, prefixesOf, readAddress } from "./addresses.ts";
 
@@ -23,9 +23,9 @@ test("prefixes within others, and bits beyond the prefix, go", () => {
   expect(prefixesOf(["0.0.0.0/0", "1.2.3.4/32"], 4)).toEqual(["0.0.0.0/0"]);
 });
 
-test("what any IPv4 prefix covers stays covered, once", () => {
+test("what any IPv4 prefix covers stays covered, once", async () => {
   const prefix = fc.record({ start: fc.integer({ min: 0, max: 0xff }), length: fc.integer({ min: 24, max: 32 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(prefix, { maxLength: 8 }), fc.integer({ min: 0, max: 0xff }), (prefixes, probe) => {
       const covers = (text: string): boolean => {
         const [address = "", length = ""] = text.split("/");

@@ -1,5 +1,5 @@
 // Proves that a variable's value is read back literally from any well-formed file, and that no file makes the parser throw.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { envFileValue } from "./env-file.ts";
 
@@ -17,20 +17,20 @@ test.each<[string, object]>([
   expect(envFileValue(text, "A")).toMatchObject(result);
 });
 
-test("values are literal", () => {
+test("values are literal", async () => {
   const value = fc.string({ unit: fc.constantFrom(...'aé=#$\\" \t\r\n'.split("")) });
   const entries = fc.uniqueArray(fc.tuple(fc.stringMatching(/^[A-Z_]{1,4}$/), value), { selector: ([name]) => name });
   const property = fc.property(entries, fc.constantFrom("\n", " # '\n\n\t", "\r\n"), (pairs, between) => {
     const file = pairs.map(([name, text]) => `${name}='${text}'`).join(between);
     for (const [name, text] of pairs) expect(envFileValue(file, name)).toEqual({ ok: true, value: text });
   });
-  fc.assert(property, { seed: 28 });
+  await fc.assert(property, { seed: 28 });
 });
 
-test("any text gives a value or a line that exists", () => {
+test("any text gives a value or a line that exists", async () => {
   const property = fc.property(fc.string({ unit: fc.constantFrom(..."AB='# \t\r\n".split("")) }), (file) => {
     const result = envFileValue(file, "A");
     expect(result.ok ? file.includes(result.value ?? "") : result.line <= file.split("\n").length).toBe(true);
   });
-  fc.assert(property, { seed: 28, numRuns: 500 });
+  await fc.assert(property, { seed: 28, numRuns: 500 });
 });

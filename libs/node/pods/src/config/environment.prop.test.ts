@@ -2,7 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import type { Container } from "@keelson/api";
 import { encodeBase64, utf8 } from "@keelson/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Environment, environmentOf } from "./environment.ts";
 
@@ -23,7 +23,7 @@ const envFrom = [{ secretRef: { name: "s" } }];
 const byKey = (name: string, key: string) => ({ name, valueFrom: { secretKeyRef: { name: "s", key } } });
 const replaceA = { name: "A", value: "" };
 
-test("a value is passed byte for byte or refused, on every way from a Secret to a variable", () => {
+test("a value is passed byte for byte or refused, on every way from a Secret to a variable", async () => {
   const ways = [
     { name: "A", container: { envFrom } },
     { name: "X", container: { env: [byKey("X", "A")] } },
@@ -39,7 +39,7 @@ test("a value is passed byte for byte or refused, on every way from a Secret to 
     if (found.ok) expect(utf8(found.variables.get(way.name) ?? "")).toEqual(bytes);
     else expect(found.message).not.toContain("hunter2");
   });
-  fc.assert(property);
+  await fc.assert(property);
   expect(seen.size).toBe(2);
 });
 

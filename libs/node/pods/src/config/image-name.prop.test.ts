@@ -1,5 +1,5 @@
 // Proves that image names are accepted exactly if they follow the grammar of references.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { imageNameProblem } from "./image-name.ts";
 
@@ -22,7 +22,7 @@ test.each([
   expect(imageNameProblem(name)).toContain("invalid reference format");
 });
 
-test("well-formed names are valid, and none is with a forbidden character", () => {
+test("well-formed names are valid, and none is with a forbidden character", async () => {
   const name = fc
     .tuple(
       fc.constantFrom("", "localhost/", "Example.com:5000/", "[::1]:5000/", "a-b.io/"),
@@ -36,5 +36,5 @@ test("well-formed names are valid, and none is with a forbidden character", () =
     const cut = at % valid.length;
     expect(imageNameProblem(valid.slice(0, cut) + forbidden + valid.slice(cut))).toBeDefined();
   });
-  fc.assert(property, { seed: 28, numRuns: 300 });
+  await fc.assert(property, { seed: 28, numRuns: 300 });
 });

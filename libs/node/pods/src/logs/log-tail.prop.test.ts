@@ -1,7 +1,7 @@
 // Tests that the tail of a log is counted in the container's own lines, however they were split into partial records
 // and however the file is chunked.
 import { concatBytes, text, utf8 } from "@keelson/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { LogLines } from "./log-lines.ts";
 import { LogTail } from "./log-tail.ts";
@@ -14,8 +14,8 @@ const formats: Readonly<Record<string, (part: string, isLast: boolean) => string
   Docker: (part, isLast) => JSON.stringify({ log: isLast ? `${part}\n` : part, stream: "stdout", time }),
 };
 
-test.each(Object.entries(formats))("the tail is the last written lines, in %s's format", (_, format) => {
-  fc.assert(
+test.each(Object.entries(formats))("the tail is the last written lines, in %s's format", async (_, format) => {
+  await fc.assert(
     fc.property(
       fc.array(written, { maxLength: 8 }),
       fc.boolean(),

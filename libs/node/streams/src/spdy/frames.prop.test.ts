@@ -1,6 +1,6 @@
 // Tests that SPDY frames parse the same however the input is chunked, and that header blocks form one zlib stream.
 import { concatBytes, toHex } from "@keelson/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { controlFrameBytesMax } from "../limits.ts";
 import { type SpdyEvent, SpdyReader } from "./frame-reader.ts";
@@ -36,8 +36,8 @@ function told(events: readonly SpdyEvent[], sizes: readonly number[]): string[] 
   return out;
 }
 
-test("frames are the same in any cut", () => {
-  fc.assert(
+test("frames are the same in any cut", async () => {
+  await fc.assert(
     fc.property(fc.array(frame, { maxLength: 8 }), fc.array(fc.nat(200), { maxLength: 20 }), (frames, cuts) => {
       const whole = concatBytes(frames.map(({ bytes }) => bytes));
       const reader = new SpdyReader();

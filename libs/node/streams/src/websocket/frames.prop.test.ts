@@ -1,6 +1,6 @@
 // Tests that WebSocket frames parse the same however the input is chunked, and that invalid input stops the parser.
 import { concatBytes, toHex } from "@keelson/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { opcodes, type WebSocketEvent, WebSocketReader } from "./frame-reader.ts";
 import { webSocketFrame } from "./frame-writer.ts";
@@ -35,8 +35,8 @@ function told(events: readonly WebSocketEvent[]): string[] {
   return out;
 }
 
-test("messages are the same in any cut", () => {
-  fc.assert(
+test("messages are the same in any cut", async () => {
+  await fc.assert(
     fc.property(fc.array(message, { maxLength: 5 }), fc.array(fc.nat(400), { maxLength: 20 }), (messages, cuts) => {
       const frames = messages.flatMap(({ pieces, mask, pings }) =>
         pieces.flatMap((piece, i) => [
@@ -60,9 +60,9 @@ test("messages are the same in any cut", () => {
   );
 });
 
-test("any bytes end in events, and nothing is read after what is broken", () => {
+test("any bytes end in events, and nothing is read after what is broken", async () => {
   let broken = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 10 }), (chunks) => {
       const reader = new WebSocketReader("client");
       const kinds = chunks.flatMap((chunk) => reader.push(chunk)).map(({ kind }) => kind);

@@ -3,17 +3,17 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { acceptBareLineFeeds } from "./bare-line-feeds.ts";
 import { createNodeHttpClient } from "./client.ts";
 
-test("each line of the heads gets its CR, and nothing after them changes", () => {
+test("each line of the heads gets its CR, and nothing after them changes", async () => {
   const interim = fc.array(fc.constantFrom("100 Continue", "103 Early Hints"), { maxLength: 2 });
   const final = fc.constantFrom("200 OK", "101 Switching Protocols", "404");
   const body = fc.string({ unit: fc.constantFrom("\n", "\r", "a") });
-  const endings = fc.infiniteStream(fc.constantFrom("\n", "\r\n"));
-  const sizes = fc.infiniteStream(fc.integer({ min: 1, max: 30 }));
+  const endings = fc.iterator(fc.constantFrom("\n", "\r\n"), { minLength: Infinity });
+  const sizes = fc.iterator(fc.integer({ min: 1, max: 30 }), { minLength: Infinity });
   const property = fc.property(interim, final, body, endings, sizes, (first, last, rest, ending, size) => {
     const lines = [...first, last].flatMap((status) => [`HTTP/1.1 ${status}`, "A: b", ""]);
     let unsent = Buffer.from(lines.map((line) => `${line}${String(ending.next().value)}`).join("") + rest);
@@ -30,7 +30,7 @@ test("each line of the heads gets its CR, and nothing after them changes", () =>
       received += chunk.toString();
     expect(received).toBe(`${lines.join("\r\n")}\r\n${rest}`);
   });
-  fc.assert(property, { numRuns: 300, seed: 1 });
+  await fc.assert(property, { numRuns: 300, seed: 1 });
 });
 
 test("the client accepts such responses on one connection, but no ambiguous length", async () => {

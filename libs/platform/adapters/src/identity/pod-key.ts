@@ -1,5 +1,5 @@
 // Generates the key of a pod certificate, off the event loop, with its certificate request.
-import { generateKeyPair, type KeyPairKeyObjectResult } from "node:crypto";
+import { generateKeyPair, type KeyObject } from "node:crypto";
 import { promisify } from "node:util";
 import { AppError } from "@keelson/base";
 import type { NewPodKey } from "@keelson/ports";
@@ -14,7 +14,7 @@ export const newPodKey: NewPodKey = async (keyType) => {
   return { key, request: pem.replaceAll(/-----[A-Z ]+-----|\n/g, "") };
 };
 
-function keyPairOf(keyType: string): Promise<KeyPairKeyObjectResult> {
+function keyPairOf(keyType: string): Promise<{ readonly privateKey: KeyObject }> {
   if (keyType === "ED25519") return generate("ed25519");
   if (/^RSA(3072|4096)$/.test(keyType)) return generate("rsa", { modulusLength: Number(keyType.slice(3)) });
   if (/^ECDSAP(256|384|521)$/.test(keyType)) return generate("ec", { namedCurve: `P-${keyType.slice(6)}` });

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, describe, expect, test, vi } from "vitest";
 import { compareBytes, createPrng } from "@keelson/base";
@@ -57,7 +57,7 @@ describe.each(Object.entries(makers))("%s", (_, make) => {
       keysOnly: fc.boolean(),
     });
     await fc.assert(
-      fc.asyncProperty(fc.array(round, { maxLength: 8 }), async (rounds) => {
+      fc.property(fc.array(round, { maxLength: 8 }), async (rounds) => {
         for (const one of rounds) {
           const body = (): void => {
             if (one.clears) table.clear();

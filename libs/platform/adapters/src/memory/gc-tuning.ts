@@ -1,11 +1,5 @@
 // GC tuning: samples the heap periodically and applies the decisions of heap-policy.ts to V8.
-import {
-  constants,
-  type NodeGCPerformanceDetail,
-  performance,
-  type PerformanceEntry,
-  PerformanceObserver,
-} from "node:perf_hooks";
+import { constants, performance, type PerformanceEntry, PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { optionalLibcFunction } from "../node/libc-function.ts";
 import { busySampleMs, type HeapLimits, type HeapMode, HeapPolicy, type HeapSample } from "./heap-policy.ts";
@@ -23,15 +17,15 @@ const mallocTrim = optionalLibcFunction("int malloc_trim(size_t)");
 const buffersCounted = "--external-memory-accounted-in-global-limit";
 const buffersApart = "--no-external-memory-accounted-in-global-limit";
 const flagsOf: Readonly<Record<HeapMode, readonly string[]>> = {
-  // V8 would leave a small heap only a few megabytes of headroom, above all after an idle period.
-  small: ["--heap-growing-percent=100", "--no-memory-reducer-favors-memory", buffersApart],
+  // V8 would leave a small heap only a few megabytes of headroom.
+  small: ["--heap-growing-percent=100", buffersApart],
   // Buffers use up the headroom too, so large values would cause a full collection after every few megabytes.
-  streaming: ["--heap-growing-percent=200", "--no-memory-reducer-favors-memory", buffersApart],
-  "light-load": ["--heap-growing-percent=30", "--no-memory-reducer-favors-memory", buffersApart],
-  medium: ["--heap-growing-percent=50", "--memory-reducer-favors-memory", buffersApart],
+  streaming: ["--heap-growing-percent=200", buffersApart],
+  "light-load": ["--heap-growing-percent=30", buffersApart],
+  medium: ["--heap-growing-percent=50", buffersApart],
   // V8 runs a full collection for every 64 MB of buffers, unless they count as growth of the heap. In a smaller heap,
   // counting them would let garbage grow to many times its size.
-  large: ["--heap-growing-percent=100", "--memory-reducer-favors-memory", buffersCounted],
+  large: ["--heap-growing-percent=100", buffersCounted],
 };
 
 /** With V8's default of 920, the optimizing compiler takes up to a third of a busy service's CPU time for minutes. */
@@ -75,7 +69,7 @@ function changeFlags(from: HeapLimits, to: HeapLimits): void {
     setV8Flags([to.shouldReleasePages ? "--memory-saver-mode" : "--no-memory-saver-mode"]);
 }
 
-function isFullCollection(entry: PerformanceEntry & { readonly detail?: NodeGCPerformanceDetail }): boolean {
+function isFullCollection(entry: PerformanceEntry & { readonly detail?: { readonly kind: number } }): boolean {
   return entry.detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR;
 }
 

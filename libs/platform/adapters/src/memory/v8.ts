@@ -8,10 +8,6 @@ export const gcTuningVariable = "KEELSON_GC_TUNING";
 
 type Collect = (options: { readonly type: "minor" | "major"; readonly flavor?: "last-resort" }) => void;
 
-/** V8 prints an error for a flag that it does not know. These are the flags that later versions have dropped. */
-const lastV8WithFlag: ReadonlyMap<string, number> = new Map([["memory-reducer-favors-memory", 13]]);
-const v8Major = Number.parseInt(process.versions.v8, 10);
-
 const state: { isOn: boolean; hasChangedFlags: boolean; collect: Collect | undefined } = {
   isOn: process.env[gcTuningVariable]?.trim().toLowerCase() !== "off",
   hasChangedFlags: false,
@@ -32,10 +28,7 @@ export function setV8Flags(flags: readonly string[]): void {
   if (!state.isOn || flags.length === 0) return;
   if (!state.hasChangedFlags) flushCompileCache();
   state.hasChangedFlags = true;
-  for (const flag of flags) {
-    const name = flag.replace(/^--(?:no-)?|=.*$/g, "");
-    if (v8Major <= (lastV8WithFlag.get(name) ?? Infinity)) setFlagsFromString(flag);
-  }
+  for (const flag of flags) setFlagsFromString(flag);
 }
 
 /**

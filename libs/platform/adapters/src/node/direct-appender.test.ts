@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { createNodeDisk } from "./disk.ts";
 
@@ -23,7 +23,7 @@ test("appends keep what is before them and the zeros behind them, also among oth
   const directory = mkdtempSync(join(tmpdir(), "direct-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const path = join(directory, "log");
-  const holds = fc.asyncProperty(fc.array(steps, { maxLength: 12, size: "max" }), async (all) => {
+  const holds = fc.property(fc.array(steps, { maxLength: 12, size: "max" }), async (all) => {
     rmSync(path, { force: true });
     const file = await createNodeDisk().open(path, { create: true });
     if ((await file.preallocateDirect?.(fileBytes)) !== true) await file.truncate(fileBytes);

@@ -1,7 +1,12 @@
 // Proves that the proxy reaches backends over TLS, over HTTP/2 and by name, and applies header edits and timeouts.
 import { once } from "node:events";
 import { createServer as createHttpServer } from "node:http";
-import { connect, createServer as createHttp2Server, type IncomingHttpHeaders } from "node:http2";
+import {
+  connect,
+  createServer as createHttp2Server,
+  type IncomingHttpHeaders,
+  type ServerHttp2Stream,
+} from "node:http2";
 import { createServer as createHttpsServer } from "node:https";
 import { text as readAll } from "node:stream/consumers";
 import type { TLSSocket } from "node:tls";
@@ -27,7 +32,7 @@ test("a name is used only if it resolves to an allowed address", async () => {
 });
 
 test("a gRPC call streams in both directions and ends with its status", async () => {
-  const server = createHttp2Server().on("stream", (stream, { ":path": path, te }) => {
+  const server = createHttp2Server().on("stream", (stream: ServerHttp2Stream, { ":path": path, te }) => {
     stream.on("error", () => undefined);
     if (path === "/missing") return stream.respond({ "grpc-status": "12" }, { endStream: true });
     if (path === "/crash") return stream.session?.destroy();

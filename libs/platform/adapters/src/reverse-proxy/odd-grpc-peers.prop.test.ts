@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { connect, constants, createServer, type Http2Stream, type ServerHttp2Stream } from "node:http2";
 import { connect as connectTcp } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { selfSigned, startRelay, startServer } from "../../test/reverse-proxy-fixtures.ts";
 
@@ -70,7 +70,7 @@ test("odd gRPC peers cost only their own call", { timeout: 120_000 }, async () =
     fc.array(fc.constantFrom(...Object.keys(steps)), { maxLength: 4 });
   const methods = fc.constantFrom("POST", "POST", "GET", "HEAD");
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       methods,
       stepsOf(commonSteps),
       stepsOf(backendSteps),

@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { connect as connectHttp2, type IncomingHttpHeaders, type OutgoingHttpHeaders } from "node:http2";
 import { connect, createServer } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { selfSigned, startRelay, startServer } from "../../test/reverse-proxy-fixtures.ts";
 
@@ -114,7 +114,7 @@ test("odd responses and requests cost only their own exchange", { timeout: 60_00
   const { backend, http1, http2, open } = await startRig();
   const pipelined = fc.array(oddHttp1Request, { minLength: 1, maxLength: 2 });
   await fc.assert(
-    fc.asyncProperty(oddResponse, pipelined, oddHttp2Request, fc.boolean(), async (response, raw, headers, leaves) => {
+    fc.property(oddResponse, pipelined, oddHttp2Request, fc.boolean(), async (response, raw, headers, leaves) => {
       backend.response = response;
       await Promise.all([http1(raw.join(""), leaves), http2(headers, leaves)]);
     }),

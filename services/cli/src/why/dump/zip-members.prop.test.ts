@@ -5,7 +5,7 @@ import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AppError } from "@keelson/base";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
 import { zipMembers } from "./zip-members.ts";
 
@@ -32,7 +32,7 @@ async function membersOf(bytes: Buffer): Promise<readonly (string | undefined)[]
 test("a member of a zip archive is read whole or not at all", async () => {
   expect(await membersOf(archive)).toEqual(contents);
   await fc.assert(
-    fc.asyncProperty(fc.nat(archive.length - 1), fc.nat(255), fc.boolean(), async (at, byte, isCut) => {
+    fc.property(fc.nat(archive.length - 1), fc.nat(255), fc.boolean(), async (at, byte, isCut) => {
       const damaged = isCut ? archive.subarray(0, at) : Buffer.from(archive).fill(byte, at, at + 1);
       const members = await membersOf(damaged).catch((error: unknown) => {
         if (!(error instanceof AppError)) throw error;

@@ -1,7 +1,7 @@
 // Proves the fair lane under random arrivals and departures: its limits hold, nothing is lost or started twice, a
 // client's requests start in order, waiting clients get equal cost, and light clients overtake heavy ones.
 import { expect, it } from "vitest";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert } from "@keelson/base";
 import { FairLane, type LaneLimits, type LaneTicket } from "./fair-lane.ts";
 
@@ -80,10 +80,10 @@ class Bench {
   }
 }
 
-it("keeps its bounds and loses nothing", () => {
+it("keeps its bounds and loses nothing", async () => {
   let waitedOnce = 0;
   let refusedOnce = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 200 }), (steps) => {
       const bench = new Bench({ queuedPerClientMax: 3, queuedMax: 8, queuedShared: 5 });
       for (const one of steps) {
@@ -122,8 +122,8 @@ it("refuses those who flood it, and not who comes with little after them", () =>
   expect([bench.lane.queued, bench.refused]).toEqual([45, 359]);
 });
 
-it("gives clients that all wait equal cost, whatever sizes they ask for", () => {
-  fc.assert(
+it("gives clients that all wait equal cost, whatever sizes they ask for", async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 2, max: 30 }), fc.integer({ min: 2, max: 30 }), (sizeA, sizeB) => {
       const lane = new FairLane({ ...limits, inFlightMax: 1, queuedPerClientMax: 1_000, queuedMax: 3_000 });
       const spent = new Map([

@@ -1,5 +1,5 @@
 // Proves for any ufw rules that the printed commands open exactly the ports that a machine needs and the rules leave closed.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { MachineSettings } from "../../settings/machine-settings.ts";
 import { checkFirewall } from "./check-firewall.ts";
@@ -13,7 +13,7 @@ const needed = [
   [10_250, "tcp"],
 ] as const;
 
-test("ufw", () => {
+test("ufw", async () => {
   const rule = fc.record({
     first: fc.oneof(fc.constantFrom(7442, 7443, 7444, 10_249, 10_250), fc.integer({ min: 1, max: 20_000 })),
     length: fc.constantFrom(0, 1, 5_000),
@@ -43,5 +43,5 @@ test("ufw", () => {
     const closed = needed.filter(([port, name]) => !isOpen(port, name)).map(([port, name]) => `${port}/${name}`);
     expect(advised.toSorted()).toEqual(closed.toSorted());
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
 });

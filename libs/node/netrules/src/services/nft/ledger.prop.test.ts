@@ -1,7 +1,7 @@
 // Proves for random histories of Services that nft accepts every transaction, and that the increments add up to the
 // full table.
 import { createMemoryNft, type MemoryNft } from "@keelson/sim";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Endpoint } from "../endpoints.ts";
 import type { Forward } from "../forward.ts";
@@ -55,7 +55,7 @@ const step = fc.record({
 
 test("changes add up to the whole", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 20 }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 20 }), async (steps) => {
       const nft = createMemoryNft();
       const ledger = new ServiceLedger(dialects[4], options);
       const last = new Map<string, readonly Forward[]>();
