@@ -22,7 +22,7 @@ export type TlsOptions = {
 const known = new Map<string, TlsOptions>();
 
 /** For `tls.connect`. Throws if the bundle has no certificate, or the key is unreadable or not the certificate's. */
-export function tlsOptions({ ca = "", certificate, key, isUnverified = false }: ClientTls): TlsOptions {
+function tlsOptions({ ca = "", certificate, key, isUnverified = false }: ClientTls): TlsOptions {
   const { env } = process;
   const trust = isUnverified ? "anybody" : ca || `${env["SSL_CERT_FILE"]}\0${env["SSL_CERT_DIR"]}`;
   const id = `${trust}\0${certificate}\0${key}`;

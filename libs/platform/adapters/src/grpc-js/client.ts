@@ -2,12 +2,10 @@
 // health services of pods. It never uses a proxy and sends no keepalive pings, which grpc-go servers answer with GOAWAY.
 import {
   type CallOptions,
-  type ChannelCredentials,
   type ChannelOptions,
   Client,
   type ClientDuplexStream,
   connectivityState,
-  credentials,
   Metadata,
   type ServiceError,
 } from "@grpc/grpc-js";
@@ -22,9 +20,8 @@ import {
   type RpcStatusCode,
   type RpcStream,
   timerMsMax,
-  type TlsMaterial,
 } from "@keelson/ports";
-import { tlsOptions } from "../dial/client-options.ts";
+import { hostOf, tlsOptionsFor } from "../dial/client-options.ts";
 import { Inbox } from "../grpc/inbox.ts";
 import { asBuffer, asBytes } from "../grpc/raw-bytes.ts";
 import { messageBytesMax } from "./limits.ts";
@@ -43,9 +40,9 @@ export function createGrpcJsClient(limits = { messageBytesMax }): RpcClient {
         "grpc.service_config_disable_resolution": 1,
         "grpc.enable_http_proxy": 0,
         "grpc.enable_channelz": 0,
-        ...(serverName === undefined ? {} : { "grpc.ssl_target_name_override": serverName }),
       };
-      return new GrpcJsChannel(target, new OwnedSockets(channelCredentials(tls)), options);
+      const handshake = tls && tlsOptionsFor(serverName ?? hostOf(new URL(`https://${address}`)), tls);
+      return new GrpcJsChannel(target, new OwnedSockets(handshake), options);
     },
   };
 }
@@ -150,12 +147,6 @@ function drained<Request, Response>(call: ClientDuplexStream<Request, Response>)
     call.on("drain", done);
     call.on("status", done);
   });
-}
-
-function channelCredentials(tls: Partial<TlsMaterial> | undefined): ChannelCredentials {
-  if (tls === undefined) return credentials.createInsecure();
-  const { secureContext, ...verification } = tlsOptions(tls);
-  return credentials.createFromSecureContext(secureContext, verification);
 }
 
 function toMetadata(options: RpcCallOptions): Metadata {

@@ -1,17 +1,20 @@
 // Closes the sockets of a grpc-js channel. grpc-js waits without a limit for the server to close its side, so every probe of a
 // hung pod would cost the kubelet a file descriptor. Channel credentials are the extension point that sees each socket.
+import { once } from "node:events";
 import type { Socket } from "node:net";
-import { type CallCredentials, ChannelCredentials, type ChannelOptions, type experimental } from "@grpc/grpc-js";
+import { connect, type ConnectionOptions } from "node:tls";
+import { CallCredentials, ChannelCredentials, type experimental } from "@grpc/grpc-js";
 import { lingerMs } from "../grpc/limits.ts";
 
 export class OwnedSockets extends ChannelCredentials {
-  readonly #credentials: ChannelCredentials;
+  readonly #tls: ConnectionOptions | undefined;
   readonly #sockets = new Set<Socket>();
   #closed = false;
 
-  constructor(credentials: ChannelCredentials) {
+  /** grpc-js cannot start TLS itself: it sends an IP address as the server name, which Node.js rejects. */
+  constructor(tls: ConnectionOptions | undefined) {
     super();
-    this.#credentials = credentials;
+    this.#tls = tls;
   }
 
   /** Destroys the sockets that are still open after `lingerMs`, and any that connects later. */
@@ -23,29 +26,32 @@ export class OwnedSockets extends ChannelCredentials {
   }
 
   override _isSecure(): boolean {
-    return this.#credentials._isSecure();
+    return this.#tls !== undefined;
   }
 
   override _equals(other: ChannelCredentials): boolean {
     return other === this;
   }
 
-  override _createSecureConnector(
-    target: experimental.GrpcUri,
-    options: ChannelOptions,
-    callCredentials?: CallCredentials,
-  ): experimental.SecureConnector {
-    const connector = this.#credentials._createSecureConnector(target, options, callCredentials);
+  override _createSecureConnector(): experimental.SecureConnector {
     return {
-      connect: (socket) => {
-        // grpc-js destroys the socket of a connector that rejects.
-        if (this.#closed) return Promise.reject(new Error("the channel is closed"));
-        this.#sockets.add(socket.once("close", () => this.#sockets.delete(socket)));
-        return connector.connect(socket);
-      },
-      waitForReady: () => connector.waitForReady(),
-      getCallCredentials: () => connector.getCallCredentials(),
-      destroy: () => connector.destroy(),
+      connect: (socket) => this.#adopt(socket),
+      waitForReady: () => Promise.resolve(),
+      getCallCredentials: () => CallCredentials.createEmpty(),
+      destroy: () => undefined,
     };
+  }
+
+  /** grpc-js destroys the socket if this rejects. */
+  async #adopt(socket: Socket): Promise<experimental.SecureConnectResult> {
+    if (this.#closed) throw new Error("the channel is closed");
+    this.#sockets.add(socket.once("close", () => this.#sockets.delete(socket)));
+    if (this.#tls === undefined) return { socket, secure: false };
+    const secured = connect({ ...this.#tls, socket, ALPNProtocols: ["h2"] });
+    await once(
+      secured.on("error", () => undefined),
+      "secureConnect",
+    );
+    return { socket: secured, secure: true };
   }
 }
