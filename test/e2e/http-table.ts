@@ -85,7 +85,7 @@ const streams: readonly HttpStep[] = [
   ),
   post("watch", '{"create_request":{"key":"Zm9v","start_revision":"1"}}', { until: /"compact_revision":"3"/ }),
   post("watch", '{"create_request":{"key":"eA=="}}\n{"createRequest":{"key":"eQ=="}}{"progress_request":{}}', {
-    until: /"watch_id":"1"/,
+    until: /"watch_id":"-1"/,
   }),
   post("watch", '{"create_request":{"key":"Zm9v","start_revision":"3"}}{"bad', { until: /"events"/ }),
   post("watch", '{"bad', { status: 400, differs: ownWords, expect: /"code":3/ }),

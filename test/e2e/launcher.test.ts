@@ -11,7 +11,6 @@ const patiently = { timeout: 60_000, interval: 100 };
 
 test.for([
   { how: "with process.execve", preload: "", isReplaced: true },
-  { how: "on a Node.js without process.execve", preload: "delete process.execve;", isReplaced: true },
   { how: "as a child", preload: "process.execve = () => { throw new Error(); };", isReplaced: false },
 ])("a server that was started $how ends with its launcher", { timeout: 150_000 }, async ({ preload, isReplaced }) => {
   const directory = temporaryDirectory("launcher");

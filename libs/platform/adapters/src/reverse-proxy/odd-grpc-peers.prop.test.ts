@@ -3,6 +3,7 @@
 import { once } from "node:events";
 import { connect, constants, createServer, type Http2Stream, type ServerHttp2Stream } from "node:http2";
 import { connect as connectTcp } from "node:net";
+import { setImmediate } from "node:timers/promises";
 import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { selfSigned, startRelay, startServer } from "../../test/reverse-proxy-fixtures.ts";
@@ -20,6 +21,8 @@ const commonSteps: Readonly<Record<string, (stream: Http2Stream) => unknown>> = 
 
 const backendSteps: Readonly<Record<string, (stream: ServerHttp2Stream) => unknown>> = {
   ...commonSteps,
+  // Node.js 26 aborts if a stream with trailers is cancelled while its own connection is being read. The proxy never does that.
+  cancel: (stream) => setImmediate().then(() => stream.close(NGHTTP2_CANCEL)),
   respond: (stream) => stream.respond({ ":status": 200, "set-cookie": ["a", "b"] }),
   "respond with trailers": (stream) => {
     stream.respond({ ":status": 200 }, { waitForTrailers: true });
