@@ -1,6 +1,6 @@
 // `npm run deb`: builds keelson_VERSION_ARCH.deb from this checkout, without root. The same sources give the same bytes.
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
@@ -38,6 +38,7 @@ else if (values.arch === "amd64" || values.arch === "arm64") build(values.arch);
 else throw new Error("--arch must be amd64 or arm64");
 
 function build(architecture: Architecture): void {
+  mkdirSync(values.out, { recursive: true });
   if (!values.built) run(process.execPath, join(checkout, "deploy/package/main.ts"));
   const { version } = JSON.parse(readFileSync(join(checkout, "package.json"), "utf8")) as { readonly version: string };
   const epoch = sourceDate();
