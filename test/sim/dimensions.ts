@@ -15,7 +15,7 @@ const ofStore: readonly string[] = [
   ...["disk failedSyncs", "disk stalledSyncs", "disk fullWrites"],
   ...["bus lost", "bus duplicated", "bus late", "bus rewound", "bus outages", "bus refusedCaptures"],
   ...["follower delivered", "follower snapshot", "leaders", "auth turned on"],
-  ...["member added", "member promoted", "member removed", "member left"],
+  ...["member added", "member promoted", "member removed", "member left", "member slow", "member leaderless"],
   ...["archive scan", "archive revisions", "archive range", "archive thinned", "archive expired secret"],
   ...["ended itself: disk.sync", "repaired database", "repaired member"],
 ];

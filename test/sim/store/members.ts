@@ -274,6 +274,7 @@ export class Member {
           observe: (node) => {
             if (process !== this.#process || !process.alive) return;
             this.node = node;
+            node.group.onHealth((health) => context.count(`member ${health}`));
             ledger.observe(this.name, node, { mayBeDamaged: !this.sound });
             if (context.options.cutsTransfers === true)
               disturbTransfers({ context, network, prng: prng.fork("transfers") }, this, node.state);

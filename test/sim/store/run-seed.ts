@@ -235,6 +235,7 @@ class StoreWorldUnderTest {
       if (node === undefined || !member.isUp) return `${member.name} is not up`;
       const { leader, members, memberId } = node.group.status();
       if (leader === undefined) return `${member.name} knows no leader`;
+      if (node.group.health !== "healthy") return `${member.name} is ${node.group.health}`;
       if (member.isReplica !== node.isReplica()) return `${member.name} has the wrong role`;
       const listed = members.find(({ id }) => id === memberId)?.peerUrls.join();
       if (listed !== member.peerUrl) return `${member.name} is listed at ${listed}, not at ${member.peerUrl}`;

@@ -61,6 +61,12 @@ export interface ReplicatedStateMachine {
 
 export type RaftRole = "follower" | "pre-candidate" | "candidate" | "leader";
 
+/**
+ * `slow`: far slower than a quorum of the others, because of its disk, its network or its CPU. `leaderless`: without a
+ * leader for longer than an election takes.
+ */
+export type MemberHealth = "healthy" | "slow" | "leaderless";
+
 /** A consistent view of a member's status. */
 export interface RaftStatus {
   readonly memberId: MemberId;
@@ -210,6 +216,9 @@ export interface RaftGroup {
   readonly isWalFull: boolean;
   /** Subscribes to changes of role, leader, term or membership. Returns a function that unsubscribes. */
   onStatus(callback: (status: RaftStatus) => void): () => void;
+  readonly health: MemberHealth;
+  /** Subscribes to changes of `health`. Returns a function that unsubscribes. */
+  onHealth(callback: (health: MemberHealth) => void): () => void;
   /** True when this member leads and a quorum answered it within the last election timeout. */
   isConfirmedLeader(): boolean;
   /** Transfers leadership if it is the leader (waiting at most one second), then stops and closes the WAL. */

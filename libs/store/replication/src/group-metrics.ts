@@ -2,9 +2,14 @@
 import type { Logger } from "@keelson/ports";
 import type { AdaptiveTimeout } from "./adaptive-timeout.ts";
 import type { RaftStatus } from "./contract.ts";
+import type { HealthMonitor } from "./health-monitor.ts";
 import type { MemberParts } from "./raft-member.ts";
 
-export function registerGroupMetrics({ options, raft, wal, electionMs }: MemberParts, timeout: AdaptiveTimeout): void {
+export function registerGroupMetrics(
+  { options, raft, wal, electionMs }: MemberParts,
+  timeout: AdaptiveTimeout,
+  monitor: HealthMonitor,
+): void {
   const { metrics } = options.telemetry;
   const term = metrics.gauge("keelson_raft_term", "Current term.");
   const lag = metrics.gauge("keelson_raft_apply_lag", "Entries committed and not yet applied.");
@@ -17,6 +22,7 @@ export function registerGroupMetrics({ options, raft, wal, electionMs }: MemberP
     "keelson_raft_election_timeout_seconds",
     "The election timeout, as extended for measured latency.",
   );
+  const slow = metrics.gauge("keelson_raft_member_slow", "1 while this member is far slower than the others.");
   const forget = metrics.onCollect(() => {
     const view = raft.view();
     term.set(view.term);
@@ -24,6 +30,7 @@ export function registerGroupMetrics({ options, raft, wal, electionMs }: MemberP
     logBytes.set(view.logBytes);
     stalled.set(wal.stalledMs / 1000);
     election.set((electionMs * timeout.factor) / 1000);
+    slow.set(monitor.health === "slow" ? 1 : 0);
   });
   options.scope.onStop(forget);
 }

@@ -1,6 +1,6 @@
 // Decides when a leader that still has its quorum transfers leadership: when its disk is stalled or consistently slow,
-// or when it is configured to avoid leadership. A disk is slow only in comparison with the followers' disks. If those are
-// no better, an election would interrupt the writes and change nothing.
+// when slow-member.ts finds it far slower than the others, or when it is configured to avoid leadership. A disk is slow only
+// in comparison with the followers' disks. If those are no better, an election would interrupt the writes and change nothing.
 import type { Logger } from "@keelson/ports";
 import type { Raft } from "@keelson/raft";
 import {
@@ -76,6 +76,12 @@ export class Handover {
     this.#slowWritesInARow = 0;
     this.#slowDiskNotBeforeMs = nowMs + slowDiskPauseMs;
     this.#transfer(this.successor(), "the disk is slow", nowMs);
+  }
+
+  /** Transfers leadership to one of these members, unless there is none or all avoid it. */
+  leaveToFaster(faster: readonly MemberId[], nowMs: number): void {
+    const to = this.#options.raft.bestSuccessor((id) => faster.includes(id) && !this.#peersAvoidingLeadership.has(id));
+    this.#transfer(to, "this member is slow", nowMs);
   }
 
   /** A write that takes this long is much slower than any recent one of the followers. */

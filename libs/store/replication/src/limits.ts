@@ -54,6 +54,22 @@ export const slowWriteMs = 100;
 export const slowDiskWrites = 8;
 /** The minimum time between two such transfers. */
 export const slowDiskPauseMs = 30_000;
+/** How often a voter sends latency reports: usually, and while one of its links has a slow sample. */
+export const latencyReportMs = { usual: 200, measuring: 100 } as const;
+/** A link's typical latency is the highest that so many of its last samples reach. */
+export const linkTypicalSamples = { reachedBy: 4, of: 6 } as const;
+/** The samples that a link's peak latency is taken from. */
+export const linkPeakSamples = 30;
+/** A link's latency is unknown after this time without a report. */
+export const linkSilenceMaxMs = 2_000;
+/** A member is slow once its latency has been at least the minimum, and this multiple of the others', for `confirmMs`. */
+export const slowMember = { latencyMinMs: 100, factor: 4, confirmMs: 400 } as const;
+/** A slow leader waits this many election timeouts for its handover, which takes two of its slow round trips. */
+export const slowLeaderPatience = 3;
+/** A slow leader that recovers this soon after its handover vetoes further ones. Its peak takes 3 s to fade. */
+export const futileHandover = { withinMs: 4_500, vetoMs: 300_000 } as const;
+/** A member is unhealthy after this many election timeouts without a leader, which an election rarely takes. */
+export const leaderlessTimeoutsUnhealthy = 2;
 /** The size of the log in memory that triggers a compaction regardless of the entry count. */
 export const logBytesSoftMax = 24 << 20;
 /** Beyond this size a compaction does not wait for the state machine's next periodic commit. */

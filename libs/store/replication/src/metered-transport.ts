@@ -67,6 +67,7 @@ export function meterTransport(
     lastIndex: handler.lastIndex?.bind(handler),
     isOlderCopy: (peer, lastIndex) => handler.isOlderCopy?.(peer, lastIndex) ?? false,
     onApplied: (peer, index) => handler.onApplied?.(peer, index),
+    onLatency: (peer, report) => handler.onLatency?.(peer, report),
     onDisowned: (by, why) => handler.onDisowned(by, why),
     onConnected: (peer) => handler.onConnected(peer),
     onGone: (peer) => handler.onGone(peer),
@@ -103,6 +104,7 @@ export function meterTransport(
     sendSnapshot: (to, header, chunks) =>
       meterSnapshot(sending, { labels: { To: peerLabel(to) }, chunks }, (all) => inner.sendSnapshot(to, header, all)),
     reportApplied: (index) => inner.reportApplied?.(index),
+    reportLatency: (to, report) => inner.reportLatency?.(to, report),
     reaches: (peer) => inner.reaches?.(peer) ?? false,
     checkConnections: (timeoutMs) => inner.checkConnections?.(timeoutMs),
     describe: (peer) => inner.describe(peer),

@@ -13,6 +13,7 @@ import {
   reconnectMaxMs,
   reconnectMinMs,
 } from "./limits.ts";
+import type { LatencyReport } from "./link-latencies.ts";
 import type { PeerAddress, PeerHandler, PeerIdentity, PeerMessage, Rejection } from "./peer-transport.ts";
 import { encodePeerMessage } from "./raft-codec.ts";
 import type { RpcPeerTransportOptions } from "./rpc-peer-transport.ts";
@@ -140,6 +141,10 @@ export class PeerLink {
     if (this.#stream === undefined || this.#blocked || appliedIndex === this.#reportedApplied) return;
     this.#reportedApplied = appliedIndex;
     this.#stream.send({ appliedIndex });
+  }
+
+  reportLatency(latency: LatencyReport): void {
+    if (!this.#blocked) this.#stream?.send({ latency });
   }
 
   #write(stream: FrameStream, messages: readonly PeerMessage[]): void {

@@ -1,6 +1,7 @@
 // The transport between members. A frame is a batch of peer messages. It arrives whole or not at all, and in order
 // within one connection. Frames may be lost or delayed; Raft's safety does not depend on their timing.
 import type { Message } from "@keelson/raft";
+import type { LatencyReport } from "./link-latencies.ts";
 import type { Member, MemberId } from "./member.ts";
 import type { LogMark } from "./membership.ts";
 import type { ForwardedProposal, ProposalAnswer } from "./proposals.ts";
@@ -96,6 +97,8 @@ export interface PeerHandler {
   isOlderCopy?(peer: MemberId, lastIndex: number): boolean;
   /** A peer's `reportApplied`. */
   onApplied?(peer: MemberId, index: number): void;
+  /** A peer's `reportLatency`. */
+  onLatency?(peer: MemberId, report: LatencyReport): void;
   /** Checks the incarnation in a peer's handshake response, without recording it. */
   isKnownAs(peer: MemberId, incarnation: bigint): boolean;
   /** A peer has rejected this member's handshake. */
@@ -124,6 +127,8 @@ export interface PeerTransport {
   send(to: MemberId, messages: readonly PeerMessage[]): boolean;
   /** Tells the connected peers this member's applied index, unless they know it. */
   reportApplied?(index: number): void;
+  /** Sends a report behind the frames so far, or drops it like a frame. */
+  reportLatency?(to: MemberId, report: LatencyReport): void;
   /** Whether a connection to the peer is established. Absent when the transport cannot tell. */
   reaches?(peer: MemberId): boolean;
   /** Replaces each established connection on which the peer does not respond within `timeoutMs`. */

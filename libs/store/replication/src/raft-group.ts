@@ -5,7 +5,7 @@ import type { Timer } from "@keelson/ports";
 import { Raft } from "@keelson/raft";
 import { MembershipGuard } from "./membership-guard.ts";
 import { Compaction } from "./compaction.ts";
-import type { ProposalWaiter, RaftGroup, RaftGroupOptions, RaftStatus } from "./contract.ts";
+import type { MemberHealth, ProposalWaiter, RaftGroup, RaftGroupOptions, RaftStatus } from "./contract.ts";
 import { type LoggedEntry, loggedEntryOf } from "./entry-kinds.ts";
 import { restoreAlone } from "./force-new-cluster.ts";
 import { leaderOtherThan } from "./leader-change.ts";
@@ -18,6 +18,7 @@ import {
   diskStallMs,
   transferTimeoutMs,
   idleFractionMax,
+  slowLeaderPatience,
   soleMemberIdleMs,
   tickMs,
 } from "./limits.ts";
@@ -28,6 +29,7 @@ import { AppliedReports } from "./applied-reports.ts";
 import { ApplyWaiters } from "./apply-waiters.ts";
 import { logStatus, registerGroupMetrics } from "./group-metrics.ts";
 import { Handover } from "./handover.ts";
+import { HealthMonitor } from "./health-monitor.ts";
 import { openPeerRecords } from "./peer-records.ts";
 import { type ProposeRequest, ProposalTracker, stopped } from "./proposal-tracker.ts";
 import { type HashPoint, peerAddress, type PeerHandler } from "./peer-transport.ts";
@@ -117,6 +119,7 @@ class Group implements RaftGroup {
   readonly #compaction: Compaction;
   readonly #entry: OwnEntry;
   readonly #reports: AppliedReports;
+  readonly #monitor: HealthMonitor;
   readonly #lostState: LostState | undefined;
   readonly #applyWaiters = new ApplyWaiters();
   #timer: Timer | undefined;
@@ -141,13 +144,14 @@ class Group implements RaftGroup {
     this.#adaptiveTimeout = new AdaptiveTimeout(electionMs, { nowMs: this.#now(), term: raft.view().term });
     this.#compaction = new Compaction(member);
     this.#reports = new AppliedReports(member);
+    this.#monitor = new HealthMonitor(member);
     this.#lostState = options.config.isStateLost === true ? new LostState(member) : undefined;
     this.#entry = new OwnEntry({ config: options.config, peerRecords, onFatal: (error) => member.fatal(error) });
     member.onApplied = (index) => {
       this.#applyWaiters.applied(index);
       this.#compaction.whenDue();
     };
-    registerGroupMetrics(parts, this.#adaptiveTimeout);
+    registerGroupMetrics(parts, this.#adaptiveTimeout, this.#monitor);
   }
 
   async start(): Promise<void> {
@@ -185,6 +189,7 @@ class Group implements RaftGroup {
         return this.#guard.meet(from, incarnation, mountPoints);
       },
       ...this.#reports.handler,
+      onLatency: (peer, report) => this.#monitor.received(peer, report),
       isKnownAs: (peer, incarnation) => peerRecords.isKnownAs(peer, incarnation),
       onDisowned: (by, why) => this.#guard.rejectedBy(by, why),
       onMessages: (from, messages) => {
@@ -299,6 +304,14 @@ class Group implements RaftGroup {
     return this.#member.onStatus(callback);
   }
 
+  get health(): MemberHealth {
+    return this.#monitor.health;
+  }
+
+  onHealth(callback: (health: MemberHealth) => void): () => void {
+    return this.#monitor.onChange(callback);
+  }
+
   isConfirmedLeader(): boolean {
     // After a process pause the core has not ticked yet, so its view of the quorum is stale.
     this.#member.guarded(() => this.#deliverDeferredTicks());
@@ -356,7 +369,9 @@ class Group implements RaftGroup {
       const committedTerm = raft.termAt(view.committed) ?? 0;
       this.#adaptiveTimeout.ticked({ nowMs, elapsedMs, view, committedTerm, syncMs: wal.syncMs });
       const patience = this.#adaptiveTimeout.factor;
-      raft.patience = this.#lostState?.patience(patience) ?? patience;
+      // A transfer that is abandoned while its last message is on the way ends in a failed election.
+      const isSlowLeader = view.role === "leader" && this.health === "slow";
+      raft.patience = this.#lostState?.patience(patience) ?? (isSlowLeader ? slowLeaderPatience : 1) * patience;
       this.#lostState?.ticked(nowMs);
       if (wal.isFull || elapsedMs > 2 * electionMs * patience) raft.stepDown();
       handover.ticked(nowMs, patience);
@@ -368,6 +383,7 @@ class Group implements RaftGroup {
       this.#announce();
       this.#guard.checkForRemoval();
       this.#reports.ticked(nowMs);
+      this.#monitor.ticked({ nowMs, lateMs: elapsedMs - tickMs, electionTimeoutMs: electionMs * patience });
       this.#member.wake();
     });
     this.#scheduleTick(this.#ticksToSleep(elapsedMs));
@@ -387,7 +403,7 @@ class Group implements RaftGroup {
     const { electionMs, handover, raft, proposals, wal } = this.#parts;
     const { factor, isMeasuring } = this.#adaptiveTimeout;
     if (elapsedMs > 2 * tickMs || proposals.size > 0 || wal.stalledMs > 0 || factor > 1) return 1;
-    if (isMeasuring || handover.isMeasuring) return 1;
+    if (isMeasuring || handover.isMeasuring || this.#monitor.isMeasuring) return 1;
     if (this.#member.members.length === 1 && raft.view().role === "leader") return soleMemberIdleMs / tickMs;
     return Math.max(1, Math.min(raft.quietTicks, Math.floor((electionMs * idleFractionMax) / tickMs)));
   }

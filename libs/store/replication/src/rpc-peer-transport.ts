@@ -28,6 +28,7 @@ import { describeCluster } from "./describe-cluster.ts";
 import { decodePeerMessage, validated } from "./raft-codec.ts";
 import { describeTimeoutMs, frameBytesMax } from "./limits.ts";
 import { GuestLinks, usableUrls } from "./guest-links.ts";
+import type { LatencyReport } from "./link-latencies.ts";
 import { PeerLink } from "./peer-link.ts";
 import type {
   HashPoint,
@@ -163,6 +164,10 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
     for (const link of this.#links.values()) link.reportApplied(index);
   }
 
+  reportLatency(to: MemberId, report: LatencyReport): void {
+    this.#links.get(to)?.reportLatency(report);
+  }
+
   reaches(peer: MemberId): boolean {
     return this.#links.get(peer)?.isConnected ?? false;
   }
@@ -242,6 +247,7 @@ class RpcPeerTransport implements PeerTransport, PeerChannels {
         countReceived ??= peerSeries(this.#bytes.received, "From", from);
         countReceived(frame.frameBytes);
         if (frame.appliedIndex > 0) handler.onApplied?.(from, frame.appliedIndex);
+        if (frame.latency !== undefined) handler.onLatency?.(from, frame.latency);
         if (frame.messages.length > 0)
           handler.onMessages(
             from,

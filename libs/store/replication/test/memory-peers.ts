@@ -4,7 +4,7 @@
 import { AppError } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import type { MemberId } from "../src/member.ts";
-import type { PeerHandler, PeerIdentity, PeerMessage, PeerTransport } from "../src/peer-transport.ts";
+import type { PeerHandler, PeerIdentity, PeerTransport } from "../src/peer-transport.ts";
 
 export interface MemoryPeerNetwork {
   /** A transport for one run of a member's process. */
@@ -13,8 +13,10 @@ export interface MemoryPeerNetwork {
   kill(id: MemberId, evidence: boolean): void;
   /** Cuts or heals both directions between two members. */
   cut(a: MemberId, b: MemberId, isCut: boolean): void;
-  /** Sets the delay of later frames. Shortening it can reorder them. */
+  /** Sets the delay of later frames. */
   setDelay(delayMs: number): void;
+  /** Adds a delay to each frame from or to a member; undefined ends that. Frames stay in order. */
+  slowLinks(id: MemberId, delayMs: (() => number) | undefined): void;
   /** Frames delivered so far. */
   readonly delivered: number;
 }
@@ -35,6 +37,9 @@ class Network implements MemoryPeerNetwork {
   #delayMs: number;
   readonly #ends = new Map<MemberId, End>();
   readonly #cuts = new Set<string>();
+  readonly #slowLinks = new Map<MemberId, (() => number) | undefined>();
+  /** The frames on their way in each direction, in order. */
+  readonly #inFlight = new Map<string, { isDue: boolean; readonly deliver: () => void }[]>();
   delivered = 0;
 
   constructor(clock: Clock, delayMs: number) {
@@ -55,7 +60,12 @@ class Network implements MemoryPeerNetwork {
         end.dials = true;
         for (const other of this.#ends.keys()) if (other !== id) this.#introduce(id, other);
       },
-      send: (to, messages) => this.#send(id, to, end, messages),
+      send: (to, messages) =>
+        this.#send(id, to, end, (handler) => {
+          this.delivered++;
+          handler.onMessages(id, messages);
+        }),
+      reportLatency: (to, report) => this.#send(id, to, end, (handler) => handler.onLatency?.(id, report)),
       sendSnapshot: async (to, header, chunks) => {
         const target = this.#ends.get(to);
         if (target === undefined || this.#isCut(id, to)) throw new AppError("raft.unreachable", "no connection");
@@ -82,6 +92,10 @@ class Network implements MemoryPeerNetwork {
 
   setDelay(delayMs: number): void {
     this.#delayMs = delayMs;
+  }
+
+  slowLinks(id: MemberId, delayMs: (() => number) | undefined): void {
+    this.#slowLinks.set(id, delayMs);
   }
 
   kill(id: MemberId, evidence: boolean): void {
@@ -119,16 +133,23 @@ class Network implements MemoryPeerNetwork {
     });
   }
 
-  #send(from: MemberId, to: MemberId, end: End | undefined, messages: readonly PeerMessage[]): boolean {
+  #send(from: MemberId, to: MemberId, end: End | undefined, arrive: (handler: PeerHandler) => void): boolean {
     const target = this.#ends.get(to);
     if (end?.dials !== true || this.#ends.get(from) !== end || target === undefined || this.#isCut(from, to))
       return false;
     if (!target.handler.isKnownAs(from, end.identity.incarnation)) return false;
     if (!end.handler.isKnownAs(to, target.identity.incarnation)) return false;
-    this.#later(() => {
-      if (this.#ends.get(to) !== target || this.#isCut(from, to)) return;
-      this.delivered++;
-      target.handler.onMessages(from, messages);
+    const deliver = (): void => {
+      if (this.#ends.get(to) === target && !this.#isCut(from, to)) arrive(target.handler);
+    };
+    const frame = { isDue: false, deliver };
+    const queue = this.#inFlight.get(`${from}>${to}`) ?? [];
+    this.#inFlight.set(`${from}>${to}`, queue);
+    queue.push(frame);
+    const addedMs = Math.max(this.#slowLinks.get(from)?.() ?? 0, this.#slowLinks.get(to)?.() ?? 0);
+    this.#clock.after(this.#delayMs + addedMs, () => {
+      frame.isDue = true;
+      while (queue[0]?.isDue === true) queue.shift()?.deliver();
     });
     return true;
   }

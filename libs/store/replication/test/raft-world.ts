@@ -8,6 +8,7 @@ import { createMemoryDisk, createVirtualClock, type MemoryDisk, silentTelemetry 
 import { createMemoryPeerNetwork } from "./memory-peers.ts";
 import type { CommittedEntry, RaftGroup, RaftGroupConfig, ReplicatedStateMachine } from "../src/contract.ts";
 import type { Member } from "../src/member.ts";
+import type { PeerTransport } from "../src/peer-transport.ts";
 import { createRaftGroup } from "../src/raft-group.ts";
 
 export const ids = [1n, 2n, 3n];
@@ -79,7 +80,7 @@ export class World {
       scope: this.scope,
       telemetry: silentTelemetry,
       disk: slowed(this.disk(id), this.clock, () => this.#syncMs(id)),
-      transport: this.network.transport(id),
+      transport: pausable(this.network.transport(id), life),
       stateMachine: this.state(id),
       onFatal: (error) => {
         if (!life.over) this.fatal.push(error);
@@ -248,6 +249,23 @@ function mortal(clock: World["clock"], life: Life): World["clock"] {
     ...clock,
     after: (ms, callback) => clock.after(ms, alive(callback)),
     soon: (callback) => clock.soon(alive(callback)),
+  };
+}
+
+/** A transport whose frames wait while the process stands still. */
+function pausable(transport: PeerTransport, life: Life): PeerTransport {
+  const whenRunning = (callback: () => void): void => {
+    if (life.held === undefined) callback();
+    else life.held.push(callback);
+  };
+  return {
+    ...transport,
+    start: (identity, handler) =>
+      transport.start(identity, {
+        ...handler,
+        onMessages: (from, messages) => whenRunning(() => handler.onMessages(from, messages)),
+        onLatency: (from, report) => whenRunning(() => handler.onLatency?.(from, report)),
+      }),
   };
 }
 

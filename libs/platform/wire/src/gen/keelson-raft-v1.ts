@@ -392,6 +392,7 @@ export type Frame = {
   readonly greeting: Greeting | undefined;
   readonly messages: readonly PeerMessage[];
   readonly appliedIndex: number;
+  readonly latency: LatencyReport | undefined;
 };
 
 export const Frame = {
@@ -420,6 +421,15 @@ export const Frame = {
       w.uint32(24);
       w.int64(m.appliedIndex);
     }
+    if (m.latency !== undefined) {
+      w.uint32(34);
+      if (m.latency instanceof Uint8Array) w.bytes(m.latency);
+      else {
+        const start = w.open();
+        LatencyReport.write(m.latency, w);
+        w.close(start);
+      };
+    }
   },
   encode(message: Init<Frame>): Uint8Array {
     const w = new ByteWriter();
@@ -430,6 +440,7 @@ export const Frame = {
     let greeting: Greeting | undefined = undefined;
     let messages: PeerMessage[] = [];
     let appliedIndex: number = 0;
+    let latency: LatencyReport | undefined = undefined;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -445,14 +456,159 @@ export const Frame = {
           appliedIndex = r.uint64();
           break;
         }
+        case 34: {
+          latency = LatencyReport.read(r.nested());
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { greeting, messages, appliedIndex };
+    return { greeting, messages, appliedIndex, latency };
   },
   decode(bytes: Uint8Array): Frame {
     return Frame.read(new ByteReader(bytes));
+  },
+};
+
+
+export type LatencyReport = {
+  readonly sentMs: number;
+  readonly echoMs: number | undefined;
+  readonly waitMs: number;
+  readonly links: readonly LinkLatency[];
+  readonly vetoesHandover: boolean;
+};
+
+export const LatencyReport = {
+  write(m: Init<LatencyReport>, w: ByteWriter): void {
+    if (m.sentMs !== undefined && m.sentMs !== 0) {
+      w.uint32(8);
+      w.int64(m.sentMs);
+    }
+    if (m.echoMs !== undefined) {
+      w.uint32(16);
+      w.int64(m.echoMs);
+    }
+    if (m.waitMs !== undefined && m.waitMs !== 0) {
+      w.uint32(24);
+      w.int64(m.waitMs);
+    }
+    if (m.links !== undefined) {
+      for (const item of m.links) {
+        w.uint32(34);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        LinkLatency.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+    if (m.vetoesHandover === true) {
+      w.uint32(40);
+      w.bool(m.vetoesHandover);
+    }
+  },
+  encode(message: Init<LatencyReport>): Uint8Array {
+    const w = new ByteWriter();
+    LatencyReport.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): LatencyReport {
+    let sentMs: number = 0;
+    let echoMs: number | undefined = undefined;
+    let waitMs: number = 0;
+    let links: LinkLatency[] = [];
+    let vetoesHandover: boolean = false;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          sentMs = r.uint64();
+          break;
+        }
+        case 16: {
+          echoMs = r.uint64();
+          break;
+        }
+        case 24: {
+          waitMs = r.uint64();
+          break;
+        }
+        case 34: {
+          links.push(LinkLatency.read(r.nested()));
+          break;
+        }
+        case 40: {
+          vetoesHandover = r.bool();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { sentMs, echoMs, waitMs, links, vetoesHandover };
+  },
+  decode(bytes: Uint8Array): LatencyReport {
+    return LatencyReport.read(new ByteReader(bytes));
+  },
+};
+
+
+export type LinkLatency = {
+  readonly peer: bigint;
+  readonly typicalMs: number;
+  readonly peakMs: number;
+};
+
+export const LinkLatency = {
+  write(m: Init<LinkLatency>, w: ByteWriter): void {
+    if (m.peer !== undefined && m.peer !== 0n) {
+      w.uint32(8);
+      w.bigint64(m.peer);
+    }
+    if (m.typicalMs !== undefined && m.typicalMs !== 0) {
+      w.uint32(16);
+      w.int64(m.typicalMs);
+    }
+    if (m.peakMs !== undefined && m.peakMs !== 0) {
+      w.uint32(24);
+      w.int64(m.peakMs);
+    }
+  },
+  encode(message: Init<LinkLatency>): Uint8Array {
+    const w = new ByteWriter();
+    LinkLatency.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): LinkLatency {
+    let peer: bigint = 0n;
+    let typicalMs: number = 0;
+    let peakMs: number = 0;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          peer = r.biguint64();
+          break;
+        }
+        case 16: {
+          typicalMs = r.uint64();
+          break;
+        }
+        case 24: {
+          peakMs = r.uint64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { peer, typicalMs, peakMs };
+  },
+  decode(bytes: Uint8Array): LinkLatency {
+    return LinkLatency.read(new ByteReader(bytes));
   },
 };
 
