@@ -80,6 +80,7 @@ export type {
   RpcCallOptions,
   RpcChannel,
   RpcClient,
+  RpcConnection,
   RpcListener,
   RpcListenOptions,
   RpcMetadata,

@@ -63,8 +63,21 @@ export class RpcError extends Error {
 /** Ascii metadata, lower-case names; the first value wins where a name repeats. */
 export type RpcMetadata = Readonly<Record<string, string>>;
 
+/** A client's connection. All its calls have the same object. */
+export interface RpcConnection {
+  /** Calls back when the client has read everything that was sent so far, and its answer has arrived. */
+  ping(onPong: () => void): void;
+  /**
+   * Makes a client that balances over several servers use the others: its open calls go on, and its reconnection is left
+   * waiting for `holdMs`, or until `isWanted` returns false. A client without another server would wait that long.
+   */
+  sendAway(holdMs: number, isWanted: () => boolean): void;
+}
+
 export interface RpcCallContext {
   readonly metadata: RpcMetadata;
+  /** Absent if the call did not come over a gRPC connection. */
+  readonly connection?: RpcConnection;
   /** Address of the caller, for logs. */
   readonly peer: string;
   /** Common name of the verified client certificate, if there was one. */

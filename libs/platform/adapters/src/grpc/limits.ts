@@ -55,3 +55,12 @@ export const chainLengthMax = 10;
 export const callStepsPerRound = 512;
 /** Steps that one connection may take in a round, however many are busy. */
 export const roundShareMin = 16;
+
+/** A connection that arrives within this time after a client was sent away may be its reconnection. */
+export const reconnectWithinMs = 1_000;
+/** The longest wait of one held connection. gRPC clients give up an attempt to connect after 20 s. */
+export const heldConnectionMaxMs = 15_000;
+/** More than a client's preface and settings. A held connection that has sent more contains a call. */
+export const heldBytesMax = 128;
+/** How often held connections are checked for their release. */
+export const heldPollMs = 100;

@@ -7,6 +7,7 @@ import { errorCode, type MessageHead, type Stream } from "@keelson/http2";
 import {
   type Logger,
   readRpcTimeout,
+  type RpcConnection,
   RpcError,
   type RpcListener,
   type RpcListenOptions,
@@ -24,6 +25,7 @@ import type { ConnectionBudget } from "../node/connection-budget.ts";
 import { clientCertificateOf } from "../identity/client-certificate.ts";
 import { openAcceptor } from "./acceptor.ts";
 import { ConnectionPump, type PumpEvents } from "./connection-pump.ts";
+import { HeldConnections } from "./held-connections.ts";
 import { Intake } from "./intake.ts";
 import { Inbox } from "./inbox.ts";
 import {
@@ -70,6 +72,7 @@ class GrpcServer implements RpcListener {
   readonly #pumps = new Set<ConnectionPump>();
   readonly #intake = new Intake(callStepsPerRound);
   readonly #partialRequests = new PartialRequests(partialRequestBytesMax);
+  readonly #held = new HeldConnections((socket) => this.#connect(socket));
   #acceptor: Awaited<ReturnType<typeof openAcceptor>> | undefined;
   #http1: ReturnType<typeof createPlainHttpServer>;
   #http1Calls = 0;
@@ -91,7 +94,7 @@ class GrpcServer implements RpcListener {
       tls: this.#options.tls,
       alsoPlain: this.#options.alsoPlain ?? false,
       budget,
-      onHttp2: (socket) => this.#connect(socket),
+      onHttp2: (socket) => this.#held.accept(socket),
       onHttp1: (socket) => void this.#http1.emit("connection", socket),
     });
     this.#http1.emit("listening"); // it has no socket of its own; this starts Node's request timeout checks
@@ -107,6 +110,7 @@ class GrpcServer implements RpcListener {
 
   async close(graceMs: number): Promise<void> {
     this.#acceptor?.stop();
+    this.#held.releaseAll();
     for (const { connection } of this.#pumps) connection.drain();
     await this.#until(() => this.#openCalls() === 0, graceMs);
     for (const { connection } of this.#pumps) {
@@ -133,12 +137,21 @@ class GrpcServer implements RpcListener {
     return open;
   }
 
-  #connect(socket: Socket): void {
-    const host = new ServerConnection(socket, this.#logger, this.#partialRequests);
+  /** Returns a function that sends GOAWAY. */
+  #connect(socket: Socket): () => void {
+    const drain = (): void => pump.connection.drain();
+    const host = new ServerConnection(socket, {
+      logger: this.#logger,
+      partialRequests: this.#partialRequests,
+      sendAway: (holdMs, isWanted) => {
+        this.#held.expect(socket, holdMs, isWanted);
+        drain();
+      },
+    });
     const events: PumpEvents = {
       onRequest: (stream, head) => this.#onRequest(stream, head, host),
       onGoaway: () => {}, // the client ends its streams, then the connection
-      onPong: () => host.alive(),
+      onPong: () => host.pong(),
       onClosed: () => {
         this.#pumps.delete(pump);
         host.closed();
@@ -147,6 +160,7 @@ class GrpcServer implements RpcListener {
     const pump = new ConnectionPump(socket, "server", events, { intake: this.#intake });
     this.#pumps.add(pump);
     host.keepAlive(pump);
+    return drain;
   }
 
   #onRequest(stream: Stream, head: MessageHead, host: CallHost): void {
@@ -202,17 +216,25 @@ const pollMs = 2;
 class ServerConnection implements CallHost {
   readonly logger: Logger;
   readonly partialRequests: PartialRequests;
+  readonly sendAway: RpcConnection["sendAway"];
   readonly #socket: Socket;
   running = 0;
   #peer: string | undefined;
   #peerCommonName: { readonly name: string | undefined } | undefined;
+  #pump: ConnectionPump | undefined;
+  /** For each unanswered ping, in order. */
+  readonly #onPongs: (() => void)[] = [];
   #interval: NodeJS.Timeout | undefined;
   #deadline: NodeJS.Timeout | undefined;
 
-  constructor(socket: Socket, logger: Logger, partialRequests: PartialRequests) {
+  constructor(
+    socket: Socket,
+    { logger, partialRequests, sendAway }: Pick<CallHost, "logger" | "partialRequests" | "sendAway">,
+  ) {
     this.#socket = socket;
     this.logger = logger;
     this.partialRequests = partialRequests;
+    this.sendAway = sendAway;
   }
 
   get peer(): string {
@@ -225,14 +247,20 @@ class ServerConnection implements CallHost {
   }
 
   keepAlive(pump: ConnectionPump): void {
+    this.#pump = pump;
     this.#interval = setInterval(() => {
-      pump.connection.ping();
+      this.ping(() => clearTimeout(this.#deadline));
       this.#deadline = setTimeout(() => this.#socket.destroy(), serverKeepaliveTimeoutMs).unref();
     }, serverKeepaliveMs).unref();
   }
 
-  alive(): void {
-    clearTimeout(this.#deadline);
+  ping(onPong: () => void): void {
+    this.#onPongs.push(onPong);
+    this.#pump?.connection.ping();
+  }
+
+  pong(): void {
+    this.#onPongs.shift()?.();
   }
 
   closed(): void {

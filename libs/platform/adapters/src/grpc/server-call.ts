@@ -7,6 +7,7 @@ import {
   rpcStatus,
   type Logger,
   type RpcCallContext,
+  type RpcConnection,
   type RpcMetadata,
   type RpcPieces,
 } from "@keelson/ports";
@@ -23,7 +24,7 @@ import type { PartialRequest, PartialRequests } from "./partial-requests.ts";
 import { okTrailers, responseHead, statusOnly, statusTrailers, type CallStatus } from "./status.ts";
 
 /** What calls of one connection have in common. */
-export interface CallHost {
+export interface CallHost extends RpcConnection {
   readonly logger: Logger;
   readonly partialRequests: PartialRequests;
   readonly peer: string;
@@ -74,6 +75,10 @@ export class ServerCall implements StreamReceiver, RpcCallContext, PartialReques
 
   get metadata(): RpcMetadata {
     return this.route.metadata;
+  }
+
+  get connection(): RpcConnection {
+    return this.host;
   }
 
   get peer(): string {
