@@ -100,6 +100,7 @@ async function unhealthy(node: StoreNode, query: Query): Promise<string | undefi
   }
   const serializable = query.includes("serializable=true");
   if (!serializable && node.group.status().leader === undefined) return "RAFT NO LEADER";
+  if (!serializable && node.group.health === "slow" && !query.includes("exclude=SLOW")) return "SLOW";
   try {
     await read(node, serializable);
     return undefined;

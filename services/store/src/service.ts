@@ -36,6 +36,7 @@ import { ReplicaLag, replicaStatusService } from "./replica/lag.ts";
 import { recoverIfDue } from "./recovery/recover.ts";
 import { exitWhenSuperseded } from "./recovery/superseded.ts";
 import { makeSelfSigned } from "./self-signed.ts";
+import { Shedding } from "./shedding/shedding.ts";
 import { archiveTransferService } from "./rpc/archive-transfer.ts";
 import { authService } from "./rpc/auth.ts";
 import { awaitFirstRevision } from "./member/first-revision.ts";
@@ -125,8 +126,9 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
       await announced(started.group, config.advertiseClientUrls, scope);
       await awaitFirstRevision(started);
       if (stop.stopped) return;
+      const shedding = new Shedding({ group: started.group, clock: world.clock, scope });
       const served = [
-        ...services(started, stop, world.secrets),
+        ...services(started, { stop, shedding, secrets: world.secrets }),
         erasureService(started, peerChannels),
         replicaStatusService(started, lag),
         selfRepair.service,
@@ -134,6 +136,7 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
       const registrations = guarded(started, withReflection(served, stop), {
         slowMs: config.slowRequestMs,
         timed: config.extensiveMetrics,
+        shedding,
       });
       const clients = await listenToClients(world, config, { endpoints, registrations, tls: clientTls });
       listeners.push(...clients);
@@ -225,11 +228,13 @@ function webHandlers(
   };
 }
 
-function services(node: StoreNode, stop: StopSignal, secrets: Secrets): RpcRegistration[] {
+type ServiceParts = { readonly stop: StopSignal; readonly shedding: Shedding; readonly secrets: Secrets };
+
+function services(node: StoreNode, { stop, shedding, secrets }: ServiceParts): RpcRegistration[] {
   return [
     ...kvService(node),
     ...sessionsService(node),
-    ...watchService(node, stop),
+    ...watchService(node, stop, shedding),
     ...leaseService(node, stop),
     ...clusterService(node),
     ...maintenanceService(node, secrets),
@@ -238,7 +243,7 @@ function services(node: StoreNode, stop: StopSignal, secrets: Secrets): RpcRegis
     ...electionService(node),
     ...historyService(node),
     ...backupService(node),
-    ...healthService(stop),
+    ...healthService(node.group, stop),
   ];
 }
 

@@ -6,6 +6,7 @@ import { etcdserverpb, type storepb } from "@keelson/wire";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { StoreNode } from "../member/store-node.ts";
 import { Cluster, has, ids } from "../../../../test/sim/store/virtual-cluster.ts";
+import { Shedding } from "../shedding/shedding.ts";
 import { guarded } from "./guard.ts";
 import { kvService } from "./kv.ts";
 import { StopSignal } from "./stop-signal.ts";
@@ -44,8 +45,9 @@ async function behindItsBack(work: () => Promise<void>): Promise<void> {
 }
 
 function handlerOf<Handler>({ path }: { readonly path: string }): Handler {
-  const services = [...kvService(member), ...watchService(member, new StopSignal())];
-  const registrations = guarded(member, services, { slowMs: 60_000, timed: false });
+  const shedding = new Shedding({ ...member.options, group: member.group });
+  const services = [...kvService(member), ...watchService(member, new StopSignal(), shedding)];
+  const registrations = guarded(member, services, { slowMs: 60_000, timed: false, shedding });
   return registrations.find(({ method }) => method.path === path)?.handler as Handler;
 }
 

@@ -1,5 +1,5 @@
 // The interceptor of every RPC: admission control, the restrictions on learners and corrupt clusters, `hasleader`,
-// authorization and metrics.
+// shedding, authorization and metrics.
 import { messageOf } from "@keelson/base";
 import {
   RpcError,
@@ -16,6 +16,7 @@ import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb, storepb, v3electionpb, v3lockpb } from "@keelson/wire";
 
 import { readRepeatsMax } from "../repair/limits.ts";
+import type { Shedding } from "../shedding/shedding.ts";
 import { isDenial, isRead, authorizedMessages, serveAuthorized } from "./authorization.ts";
 import { reflectionMethods } from "./reflection.ts";
 import { type RpcMetrics, rpcMetricsOf } from "./rpc-metrics.ts";
@@ -51,32 +52,40 @@ export type GuardOptions = {
   readonly slowMs: number;
   /** Whether to record a latency histogram per RPC. */
   readonly timed: boolean;
+  readonly shedding: Shedding;
 };
 
 /** Wraps registrations with the checks and counters. */
 export function guarded(
   node: StoreNode,
   registrations: readonly RpcRegistration[],
-  { slowMs, timed }: GuardOptions,
+  { slowMs, timed, shedding }: GuardOptions,
 ): RpcRegistration[] {
   const { clock, telemetry } = node.options;
   const slow = new SlowRequests({ ...telemetry, clock, slowMs });
   return registrations.map((registration): RpcRegistration => {
     const { path } = registration.method;
     const rpcMetrics = rpcMetricsOf(registration.method, { metrics: telemetry.metrics, timed });
+    const shed: Shed = (request, context) => shedding.admit(registration.method, request, context);
     const handler =
       registration.kind === "unary"
-        ? guardedUnary(node, path, { rpcMetrics, slow, inner: registration.handler as unknown as Unary })
-        : guardedStream(node, path, { rpcMetrics, slow, inner: registration.handler as unknown as Stream });
+        ? guardedUnary(node, path, { rpcMetrics, slow, shed, inner: registration.handler as unknown as Unary })
+        : guardedStream(node, path, { rpcMetrics, slow, shed, inner: registration.handler as unknown as Stream });
     return { ...registration, handler } as unknown as RpcRegistration;
   });
 }
 
 type Unary = UnaryHandler<unknown, unknown>;
 type Stream = StreamHandler<unknown, unknown>;
-type Guarded<Handler> = { readonly rpcMetrics: RpcMetrics; readonly slow: SlowRequests; readonly inner: Handler };
+type Shed = (request: unknown, context: RpcCallContext) => void;
+type Guarded<Handler> = {
+  readonly rpcMetrics: RpcMetrics;
+  readonly slow: SlowRequests;
+  readonly shed: Shed;
+  readonly inner: Handler;
+};
 
-function guardedUnary(node: StoreNode, path: string, { rpcMetrics, slow, inner }: Guarded<Unary>): Unary {
+function guardedUnary(node: StoreNode, path: string, { rpcMetrics, slow, shed, inner }: Guarded<Unary>): Unary {
   const gate = node.admission.gateOf(path);
   // A single async function, because each additional one would cost every request a promise.
   return async (request, context) => {
@@ -88,6 +97,7 @@ function guardedUnary(node: StoreNode, path: string, { rpcMetrics, slow, inner }
     let code: number = rpcStatus.ok;
     let failure: string | undefined;
     try {
+      shed(request, context);
       if (gate !== undefined) {
         const cost = gate.costOf(request as never);
         if (gate.lane.tryEnter(cost)) enteredCost = cost;
@@ -131,12 +141,13 @@ function guardedUnary(node: StoreNode, path: string, { rpcMetrics, slow, inner }
   };
 }
 
-function guardedStream(node: StoreNode, path: string, { rpcMetrics, slow, inner }: Guarded<Stream>): Stream {
+function guardedStream(node: StoreNode, path: string, { rpcMetrics, slow, shed, inner }: Guarded<Stream>): Stream {
   return async (requests, sink, context) => {
     rpcMetrics.started();
     const sinceMs = slow.now();
     let code: number = rpcStatus.ok;
     try {
+      shed(undefined, context);
       admit(node, path, undefined);
       await awaitedLeader(node, context);
       if (context.cancelled) throw toRpcError(loopErrors.callerGone);

@@ -3,12 +3,13 @@ import { mayRead } from "@keelson/etcd";
 import { streaming, type RpcCallContext, type RpcRegistration } from "@keelson/ports";
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb } from "@keelson/wire";
+import type { Shedding } from "../shedding/shedding.ts";
 import { withCurrentAuth, isDenial } from "./authorization.ts";
 import { refuse, valueOf } from "./outcome.ts";
 import { codeName } from "./rpc-metrics.ts";
 import type { StopSignal } from "./stop-signal.ts";
 
-export function watchService(node: StoreNode, stop: StopSignal): RpcRegistration[] {
+export function watchService(node: StoreNode, stop: StopSignal, shedding: Shedding): RpcRegistration[] {
   return [
     streaming(etcdserverpb.Watch.Watch, async (requests, sink, context) => {
       sink.flushHeaders();
@@ -21,6 +22,7 @@ export function watchService(node: StoreNode, stop: StopSignal): RpcRegistration
         ...(sink.sendPieces !== undefined && { sendPieces: sink.sendPieces.bind(sink) }),
       });
       const forget = context.metadata["hasleader"] === "true" ? node.leaderWatch.depend(ended.reject) : undefined;
+      const unsubscribe = shedding.watch(context, ended.reject);
       const serve = async (): Promise<void> => {
         for await (const request of requests) {
           stream.handle(request, await refusalOf(node, request, context));
@@ -34,6 +36,7 @@ export function watchService(node: StoreNode, stop: StopSignal): RpcRegistration
       } finally {
         stream.close();
         forget?.();
+        unsubscribe();
       }
     }),
   ];
