@@ -41,8 +41,8 @@ export type Stage = {
   fault(label: string, act: () => unknown, measured?: "gap" | "first" | "not"): Promise<void>;
   /** Marks the end of a fault. `first`: recovery counts from here to the first response after it. */
   heal(label: string, act: () => unknown, measured?: "gap" | "first" | "not"): Promise<void>;
-  /** A recovery that the scenario measured itself. */
-  recovered(label: string, ms: number): void;
+  /** A recovery that the scenario measured itself, with its own objective if that differs from the scenario's. */
+  recovered(label: string, ms: number, objectiveMs?: number): void;
   violation(checker: string, text: string): void;
   /** Asked once after each round: true while there is time for another of about `roundMs`. */
   timeFor(roundMs: number): boolean;

@@ -14,12 +14,14 @@ import { failoverScenario } from "./scenarios/failover.ts";
 import { machineScenarios } from "./scenarios/machines.ts";
 import { nodeScenarios } from "./scenarios/nodes.ts";
 import { overloadScenario } from "./scenarios/overload.ts";
+import { sickMemberScenarios } from "./scenarios/sick-member.ts";
 import { soak } from "./soak.ts";
 import { runStoreScenario } from "./store-run.ts";
 
 await runChaosCommand({
   scenarios: [
     ...oneMachineScenarios,
+    ...sickMemberScenarios,
     ...nodeScenarios,
     failoverScenario,
     ...applicationScenarios,

@@ -49,7 +49,7 @@ export function createStage(options: {
     note: (label) => void marks.push({ kind: "note", label, atMs: performance.now() }),
     fault: (label, act, how = "gap") => mark("fault", label, { act, how }),
     heal: (label, act, how = "not") => mark("heal", label, { act, how }),
-    recovered: (label, ms) => void own.push({ label, ms }),
+    recovered: (label, ms, objectiveMs) => void own.push({ label, ms, objectiveMs }),
     violation: (checker, text) => void violations.push({ checker, text }),
     timeFor: (roundMs) =>
       options.faults === undefined ? performance.now() + roundMs <= deadline : ++rounds < options.faults,

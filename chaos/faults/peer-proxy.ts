@@ -12,6 +12,8 @@ type Direction = {
   blocked: boolean;
   delayMs: number;
   jitterMs: number;
+  /** The share of the chunks that are delayed. */
+  share: number;
   bytesPerMs: number;
   /** When the bytes that were taken so far will have been sent. */
   freeAtMs: number;
@@ -60,18 +62,22 @@ export class PeerProxies {
     }
   }
 
-  /** Every byte between the two takes this long, each way. */
+  /** Every byte between the two takes this long, each way. With `share`, only some chunks do, and hold up those behind them. */
   slow(
     a: string,
     b: string,
-    delay: { readonly delayMs: number; readonly jitterMs: number; readonly prng: Prng },
+    delay: { readonly delayMs: number; readonly jitterMs: number; readonly share?: number; readonly prng: Prng },
   ): void {
     this.#prng = delay.prng;
     for (const [from, to] of [
       [a, b],
       [b, a],
     ] as const) {
-      Object.assign(this.#direction(from, to), { delayMs: delay.delayMs, jitterMs: delay.jitterMs });
+      Object.assign(this.#direction(from, to), {
+        delayMs: delay.delayMs,
+        jitterMs: delay.jitterMs,
+        share: delay.share ?? 1,
+      });
     }
   }
 
@@ -97,7 +103,7 @@ export class PeerProxies {
     const key = `${from}>${to}`;
     const known = this.#directions.get(key);
     if (known !== undefined) return known;
-    const direction = { blocked: false, delayMs: 0, jitterMs: 0, bytesPerMs: Infinity, freeAtMs: 0 };
+    const direction = { blocked: false, delayMs: 0, jitterMs: 0, share: 1, bytesPerMs: Infinity, freeAtMs: 0 };
     this.#directions.set(key, direction);
     return direction;
   }
@@ -206,10 +212,11 @@ class Pump {
   }
 
   #take(chunk: Buffer): void {
-    const { delayMs, jitterMs, bytesPerMs, freeAtMs } = this.#direction;
+    const { delayMs, jitterMs, share, bytesPerMs, freeAtMs } = this.#direction;
     const sentAtMs = Math.max(performance.now(), freeAtMs) + chunk.length / bytesPerMs;
     this.#direction.freeAtMs = sentAtMs;
-    this.#held.push({ chunk, dueMs: sentAtMs + delayMs + jitterMs * this.#random() });
+    const isDelayed = this.#random() < share;
+    this.#held.push({ chunk, dueMs: sentAtMs + (isDelayed ? delayMs + jitterMs * this.#random() : 0) });
     this.#heldBytes += chunk.length;
     if (this.#heldBytes > heldBytesMax) this.#source.pause();
     if (this.#timer === undefined) this.flush();

@@ -162,7 +162,7 @@ export const nightlyParts: readonly NightlyPart[] = [
   ...tier("chaos", [
     {
       name: "chaos-store",
-      minutes: 20,
+      minutes: 25,
       summary: "every fault scenario of the store, and the planted violations that the checkers must find",
       commands: ({ seed }) => [...chaosScenarios("store", seed), ["chaos/run.ts", `--seed=${seed}`, "planted"]],
     },
