@@ -1,7 +1,13 @@
 // Keeps a member's `MemberHealth` current. On its ticks it exchanges latency reports with the other voters, lets
 // slow-member.ts judge them, and has a slow leader hand over. Raft's safety does not depend on any of this.
 import type { MemberHealth } from "./contract.ts";
-import { latencyReportMs, leaderlessTimeoutsUnhealthy, linkSilenceMaxMs, slowMember } from "./limits.ts";
+import {
+  busyEntriesMin,
+  latencyReportMs,
+  leaderlessTimeoutsUnhealthy,
+  linkSilenceMaxMs,
+  slowMember,
+} from "./limits.ts";
 import { type LatencyReport, LinkLatencies } from "./link-latencies.ts";
 import type { MemberId } from "./member.ts";
 import type { RaftMember } from "./raft-member.ts";
@@ -33,7 +39,7 @@ export class HealthMonitor {
   constructor(member: RaftMember) {
     const { options, electionMs } = member.parts;
     this.#member = member;
-    // An idle member ticks, and so reports, at least once per election timeout.
+    // An idle member may defer its ticks, and so its reports, for part of an election timeout.
     this.#links = new LinkLatencies(options.config.memberId, Math.max(linkSilenceMaxMs, 2 * electionMs));
   }
 
@@ -48,8 +54,9 @@ export class HealthMonitor {
 
   ticked({ nowMs, lateMs, electionTimeoutMs }: Tick): void {
     this.#lateMs = Math.max(this.#lateMs, lateMs);
-    if (nowMs - this.#reportedMs >= (this.isMeasuring ? latencyReportMs.measuring : latencyReportMs.usual))
-      this.#report(nowMs);
+    const isBusy = this.#member.parts.raft.stable - this.#stable >= busyEntriesMin;
+    const pace = this.isMeasuring ? "measuring" : isBusy ? "busy" : "idle";
+    if (nowMs - this.#reportedMs >= latencyReportMs[pace]) this.#report(nowMs);
     const hasLeader = this.#member.cachedStatus.leader !== undefined;
     this.#leaderlessSinceMs = hasLeader ? undefined : (this.#leaderlessSinceMs ?? nowMs);
     const leaderlessMs = nowMs - (this.#leaderlessSinceMs ?? nowMs);

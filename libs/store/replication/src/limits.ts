@@ -54,8 +54,10 @@ export const slowWriteMs = 100;
 export const slowDiskWrites = 8;
 /** The minimum time between two such transfers. */
 export const slowDiskPauseMs = 30_000;
-/** How often a voter sends latency reports: usually, and while one of its links has a slow sample. */
-export const latencyReportMs = { usual: 200, measuring: 100 } as const;
+/** How often a voter sends latency reports: with few writes, with more, and while one of its links has a slow sample. */
+export const latencyReportMs = { idle: 900, busy: 200, measuring: 100 } as const;
+/** A voter is busy if it has logged this many entries since its last report. An idle cluster's Leases make two a second. */
+export const busyEntriesMin = 4;
 /** A link's typical latency is the highest that so many of its last samples reach. */
 export const linkTypicalSamples = { reachedBy: 4, of: 6 } as const;
 /** The samples that a link's peak latency is taken from. */

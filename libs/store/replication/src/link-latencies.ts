@@ -11,7 +11,7 @@ export interface LinkLatency {
   readonly peakMs: number;
 }
 
-/** What one voter tells another, several times a second. Times are whole milliseconds. */
+/** What one voter tells another, one to ten times a second. Times are whole milliseconds. */
 export interface LatencyReport {
   /** On the sender's monotonic clock. */
   readonly sentMs: number;
