@@ -13,7 +13,7 @@ import {
 import type { ConnectedEtcdClient } from "@keelson/etcd-client";
 import { parseCause, readBatch } from "@keelson/history";
 import type { Clock, Scope } from "@keelson/ports";
-import { mvccpb, storepb } from "@keelson/wire";
+import { mvccpb, secretsPrefix, storepb } from "@keelson/wire";
 import { type Position, resumePosition, scopeFingerprint } from "./cursor.ts";
 import { type ChangePage, type EntryChange, type FeedLog, type FeedView, readFeed, type SnapshotPage } from "./feed.ts";
 import type { FeedSource } from "./follow.ts";
@@ -28,7 +28,7 @@ export type StoreFeedOptions = {
   readonly showSecrets: boolean;
 };
 
-const secretsPrefix = utf8("/registry/secrets/");
+const secretsKey = utf8(secretsPrefix);
 
 export function storeSource(options: StoreFeedOptions): FeedSource {
   return (cursor, scope) => readFeed(new StoreLog(options, scope), resumePosition(cursor));
@@ -159,7 +159,7 @@ class StoreLog implements FeedLog {
   }
 
   #version({ key, value, createRevision, modRevision, version, lease }: mvccpb.KeyValue): object {
-    const isHidden = !this.#options.showSecrets && startsWithBytes(key, secretsPrefix);
+    const isHidden = !this.#options.showSecrets && startsWithBytes(key, secretsKey);
     const contents = isHidden ? { isHidden } : bytesField("value", value);
     return { ...contents, createRevision, modRevision, version, lease: lease === 0n ? undefined : String(lease) };
   }

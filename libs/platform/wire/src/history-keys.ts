@@ -14,6 +14,9 @@ export const holdsPrefix = "/registry/history.keelson.io/Holds/";
  */
 export const erasuresPrefix = "/registry/history.keelson.io/Erasures/";
 
+/** Where the API server stores Secrets. By default, their earlier values expire from the history. */
+export const secretsPrefix = "/registry/secrets/";
+
 /** What `resourceOfKey` returns for an erasure. */
 export const erasuresResource = "history.keelson.io/Erasures";
 

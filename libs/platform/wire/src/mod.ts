@@ -8,7 +8,7 @@ export * as healthpb from "./gen/grpc-health-v1.ts";
 export * as raftpb from "./gen/keelson-raft-v1.ts";
 export * as storepb from "./gen/keelson-store-v1.ts";
 export { erasedValue, erasesPrefix, erasuresPrefix, erasuresResource, isErasedValue } from "./history-keys.ts";
-export { heldRevision, holdsPrefix, holdsSecrets } from "./history-keys.ts";
+export { heldRevision, holdsPrefix, holdsSecrets, secretsPrefix } from "./history-keys.ts";
 export type { BackupInventory, BackupPlace, SafetyCopy } from "./backup-inventory.ts";
 export { backupInventoriesPrefix, inventoryIn, removalOf, rolloutCopyName } from "./backup-inventory.ts";
 export { jsonMethods } from "./gen/json-table.ts";

@@ -9,7 +9,14 @@ import type {
   StoreWrite,
   StoreWriteOptions,
 } from "@keelson/etcd-client";
-import { erasedValue, erasesPrefix, erasuresPrefix, type mvccpb, type RevisionRecord } from "@keelson/wire";
+import {
+  erasedValue,
+  erasesPrefix,
+  erasuresPrefix,
+  type mvccpb,
+  type RevisionRecord,
+  secretsPrefix,
+} from "@keelson/wire";
 import type { OtherKeys } from "../storage/transaction.ts";
 
 /** `entry` is undefined for a deletion. */
@@ -128,7 +135,7 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     for (const { revision: at, events } of log) {
       // A Secret is always the first key of its revision.
       const prevKv = events[0]?.prevKv;
-      if (at > until || prevKv === undefined || !text(prevKv.key).startsWith("/registry/secrets/")) continue;
+      if (at > until || prevKv === undefined || !text(prevKv.key).startsWith(secretsPrefix)) continue;
       const written = log[prevKv.modRevision - firstRevision]?.events[0]?.kv;
       for (const kv of [prevKv, written, current(prevKv.key, at - 1)])
         Object.assign(kv ?? {}, { value: new Uint8Array(0) });

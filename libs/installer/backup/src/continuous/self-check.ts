@@ -3,7 +3,7 @@
 // sample of the Secrets. It restores nothing.
 import { AppError, byteString } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
-import type { mvccpb } from "@keelson/wire";
+import { type mvccpb, secretsPrefix } from "@keelson/wire";
 import type { BackupManifest } from "../manifest.ts";
 import { hashAt, hashesAgree } from "./chain.ts";
 import { rereadLimits, sampledSecretsMax } from "./limits.ts";
@@ -35,8 +35,6 @@ export type CheckResult = {
 
 /** How far the segments after a base have been followed. */
 type Followed = { readonly base: ListedFile; revision: number; stateHash: number; isProved: boolean };
-
-const secretsPrefix = "/registry/secrets/";
 
 export class SelfCheck {
   readonly #options: SelfCheckOptions;

@@ -2,7 +2,7 @@
 // location, so it may be killed at any moment, and any number of shippers may run at once.
 import type { ArchivedRevision } from "@keelson/archive";
 import { AppError, assert, byteString } from "@keelson/base";
-import { holdsPrefix, type mvccpb, type storepb } from "@keelson/wire";
+import { holdsPrefix, type mvccpb, secretsPrefix, type storepb } from "@keelson/wire";
 import { askStore, confirmedBy, pastIn } from "./continuity.ts";
 import type { SegmentProof } from "./headers.ts";
 import { clockJumpMs, heartbeatDelayMs, lookAroundMs, readBytesMax, standbyPatienceMs } from "./limits.ts";
@@ -14,8 +14,6 @@ import { type Position, resume, type Resumption } from "./resume.ts";
 import { type RevisionTime, ObservedTimes } from "./observed-times.ts";
 import { Standby } from "./standby.ts";
 import { isStray } from "./timelines.ts";
-
-const secretsPrefix = "/registry/secrets/";
 
 export type ShipperOptions = MetaWriterOptions & {
   /** Seven random hexadecimal digits. */

@@ -4,9 +4,8 @@ import { resources } from "@keelson/api";
 import { AppError, keyAfter, prefixEnd, startsWithBytes, text, utf8 } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import type { EtcdClient, StoreEntry } from "@keelson/etcd-client";
+import { secretsPrefix } from "@keelson/wire";
 import type { Keyring } from "./keyring.ts";
-
-export const secretsPrefix = "/registry/secrets/";
 
 const encryptedPrefix = utf8("k8s:enc:");
 /** A Secret can have 1 MiB, and a page is in memory as a whole. */

@@ -3,12 +3,12 @@
 import { AppError, must, unreachable, utf8 } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import { type EtcdClient, prefixRange } from "@keelson/etcd-client";
-import { backupInventoriesPrefix, inventoryIn, removalOf, rolloutCopyName } from "@keelson/wire";
+import { backupInventoriesPrefix, inventoryIn, removalOf, rolloutCopyName, secretsPrefix } from "@keelson/wire";
 import { defaultHistory, type HistorySettings } from "../history.ts";
 import { addToKeyringFile, type Keyring, readKeyring, withNewestKeyActive, withNewKey } from "./keyring.ts";
 import { describeUnfinished, type EncryptionFacts, holderOf, nextStep } from "./next-step.ts";
 import { type ProgressStore, readProgress, updateProgress } from "./progress.ts";
-import { rewriteSecrets, secretsPrefix } from "./rewrite-secrets.ts";
+import { rewriteSecrets } from "./rewrite-secrets.ts";
 
 export type EncryptedCluster = {
   /** Of the machine, or of the local cluster. */
