@@ -13,7 +13,7 @@ export type { HashPoint, PeerAddress, PeerTransport } from "./peer-transport.ts"
 export type { ClusterDescription } from "./describe-cluster.ts";
 export { describeCluster } from "./describe-cluster.ts";
 export { isDiskFull, SpaceWaiter } from "./disk-space.ts";
-export { createRaftGroup } from "./raft-group.ts";
+export { createRaftGroup } from "./create-raft-group.ts";
 export { loggedEntries } from "./read-committed.ts";
 export type { PeerChannels } from "./rpc-peer-transport.ts";
 export { createRpcPeerTransport } from "./rpc-peer-transport.ts";

@@ -9,7 +9,7 @@ import { createMemoryPeerNetwork } from "./memory-peers.ts";
 import type { CommittedEntry, RaftGroup, RaftGroupConfig, ReplicatedStateMachine } from "../src/contract.ts";
 import type { Member } from "../src/member.ts";
 import type { PeerTransport } from "../src/peer-transport.ts";
-import { createRaftGroup } from "../src/raft-group.ts";
+import { createRaftGroup } from "../src/create-raft-group.ts";
 
 export const ids = [1n, 2n, 3n];
 
