@@ -50,6 +50,8 @@ export const aftermathMs = 30_000;
 
 /** Alertmanager forgets its alerts when it restarts. */
 export const resendMs = 60_000;
+/** Ends are sent again for this long, as by Prometheus: a delayed request or a former sender may have brought the alert back. */
+export const resolvedResendForMs = 900_000;
 /** Alertmanager resolves an alert that is not sent again. A cluster that has died must not look recovered. */
 export const alertLifeMs = 86_400_000;
 /** Alertmanager tells nobody of an alert that ends within `group_wait`, by default 30 s. One that arrives late stays this long. */

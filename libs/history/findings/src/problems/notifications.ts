@@ -1,6 +1,6 @@
 // What a receiver must be told next, and in which words. The log records what it has accepted, so another sender goes on where
 // one has died. A message whose acceptance was not recorded is sent again, with the same IDs.
-import { alertLifeMs, lateAlertMs } from "./limits.ts";
+import { alertLifeMs, lateAlertMs, resolvedResendForMs } from "./limits.ts";
 import {
   type ClusterProblem,
   type Delivery,
@@ -25,7 +25,7 @@ export type Notice = { readonly problem: ClusterProblem; readonly status: Delive
 /** The name of every alert. The label `check` tells them apart. */
 export const alertName = "KeelsonProblem";
 
-/** What the receiver has not accepted yet. With `repeats`, also the problems that last. */
+/** What the receiver has not accepted yet. With `repeats`, also the problems that last, and recent ends. */
 export function pendingNotices(
   { problems }: ProblemLog,
   receiver: Receiver,
@@ -33,11 +33,16 @@ export function pendingNotices(
 ): readonly Notice[] {
   // Without a quorum the others may be over, and their ends sent by the majority. A repetition would bring them back for good.
   const isCutOff = problems.some((problem) => problem.check === "Quorum" && isOpen(problem));
+  const latest = new Map(problems.map((problem) => [problemKey(problem), problem]));
   return problems.flatMap((problem): readonly Notice[] => {
     const isRepeated = repeats && (!isCutOff || problem.check === "Quorum");
     const told = problem.delivery?.receiver === receiver.id ? problem.delivery : undefined;
     if (problem.endMs === undefined) return told === undefined || isRepeated ? [{ problem, status: "firing" }] : [];
-    if (told?.status === "resolved" || (told === undefined && problem.endMs < receiver.sinceMs)) return [];
+    if (told?.status === "resolved") {
+      const isRecent = nowMs - told.atMs < resolvedResendForMs && latest.get(problemKey(problem)) === problem;
+      return repeats && !isCutOff && isRecent ? [{ problem, status: "resolved" }] : [];
+    }
+    if (told === undefined && problem.endMs < receiver.sinceMs) return [];
     if (receiver.kind === "webhook") return [{ problem, status: "resolved" }];
     if (told === undefined) return [{ problem, status: "firing" }];
     const wasLate = told.atMs >= problem.endMs;

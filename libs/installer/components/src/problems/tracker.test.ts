@@ -191,7 +191,20 @@ test("Alertmanager learns of an outage that it has missed, for long enough to no
   await cluster.during(10_000);
   cluster.isReceiverUp = true;
   expect(await cluster.during(35_000)).toEqual(["firing MachineDown c", "firing QuorumAtRisk"]);
+  expect(new Set(await cluster.during(60_000))).toEqual(new Set(["resolved MachineDown c", "resolved QuorumAtRisk"]));
+});
+
+test("Alertmanager is told of an end again for a quarter of an hour, in case a late request has brought the alert back", async () => {
+  const cluster = await started("alertmanager");
+  cluster.cut("c");
+  await cluster.during(20_000);
+  cluster.boot("c");
+  expect(await cluster.during(20_000)).toContain("resolved MachineDown c");
+  const { writes } = cluster;
   expect(await cluster.during(60_000)).toEqual(["resolved MachineDown c", "resolved QuorumAtRisk"]);
+  await cluster.during(900_000);
+  expect(await cluster.during(120_000)).toEqual([]);
+  expect(cluster.writes).toBe(writes);
 });
 
 test("a receiver that stays down is a problem, which ends when it is back", async () => {
