@@ -19,12 +19,14 @@ function run(script: string, { nodeFlags = [] as readonly string[], tuning = "on
 // In a process of its own: a worker's heap also has the buffers of other tests, and may be in a full collection.
 it("frees dead buffers", () => {
   const script = `
-    v8.collectYoung();
-    const before = process.memoryUsage().arrayBuffers;
-    for (let i = 0; i < 16; i++) new Uint8Array(2 ** 20).fill(i);
     // Dead buffers are freed concurrently, and accounted for by the next collection at the latest.
-    for (let i = 0; i < 2; i++) v8.collectYoung();
-    process.stdout.write(String(Math.round((process.memoryUsage().arrayBuffers - before) / 2 ** 20)));`;
+    const liveBytes = () => {
+      for (let i = 0; i < 2; i++) v8.collectYoung();
+      return process.memoryUsage().arrayBuffers;
+    };
+    const before = liveBytes();
+    for (let i = 0; i < 16; i++) new Uint8Array(2 ** 20).fill(i);
+    process.stdout.write(String(Math.round((liveBytes() - before) / 2 ** 20)));`;
   expect(run(script, { tuning: "off" }).stdout).toBe("16");
   expect(run(script).stdout).toMatch(/^[0-3]$/);
 });
