@@ -159,7 +159,7 @@ test("one leader after another hands over when it falls sick", async () => {
   }
 });
 
-test("leadership moves only once if whoever leads is slow", async () => {
+test("leadership is transferred only once if every leader becomes slow", async () => {
   const world = await busyWorld(50);
   const term = termOf(world);
   for (const [id, group] of world.groups)
