@@ -10,7 +10,7 @@ export const archiveBugs: readonly PlantedBug[] = [
     name: "sweep-before-archive",
     what: "the sweep removes compacted revisions that are not archived yet",
     file: `${member}/member-archive.ts`,
-    find: "!this.isSealing && (isOutOfSpace() || this.#isDiskLow()) ? Infinity : this.#pendingAfter",
+    find: "!this.isSealing && (isOutOfSpace() || this.#isDiskLow()) ? Infinity : pendingAfter",
     replace: "Infinity",
     // The sweep leaves the revisions of a segment that is being written, so that must begin later than the sweep.
     setting: [

@@ -22,6 +22,8 @@ export const sealDelayMsMax = 5 * 60_000;
  * is merged with its like, so one large segment costs much less to write than many small ones.
  */
 export const sealRevisionsMax = 65_536;
+/** The time between two members' turns, after a compaction or when revisions have waited. */
+export const sealTurnMs = 2_000;
 /** A new segment's values are at most this share of the free disk space, unless they fit a small batch. */
 export const sealFreeShareMax = 0.25;
 

@@ -8,9 +8,10 @@ import { isNearlyFull } from "../disk-alarm.ts";
 import { CatchUp } from "./catch-up.ts";
 import { Eraser } from "./eraser.ts";
 import { Failures } from "./failures.ts";
-import { diskShareMax, sealRevisionsMax, tickMs } from "./limits.ts";
+import { diskShareMax, tickMs } from "./limits.ts";
 import type { ArchiveParts } from "./parts.ts";
 import { RevisionTimes } from "./revision-times.ts";
+import { firstTurn, turnOf } from "./seal-schedule.ts";
 import { Sealer } from "./sealer.ts";
 import { type Membership, Maintenance } from "./maintenance.ts";
 
@@ -44,7 +45,7 @@ export class MemberArchive {
   #member: RunningMember | undefined;
   #sealing: Promise<void> | undefined;
   #flushTime: FlushTime = "soon";
-  #pendingAfter: number;
+  #compactedRevision: number;
   /** The revisions up to this one may be swept without being archived. */
   #givenUp = 0;
   #oldestTimeFrom: number | undefined;
@@ -75,8 +76,8 @@ export class MemberArchive {
     this.maintenance = new Maintenance({ ...this.parts, catchUp, eraser, failures });
     this.#times = new RevisionTimes(clock, state.revision);
     this.#sealer = new Sealer(this.parts, this.#times);
-    this.#pendingAfter = state.retainedRevision;
-    state.retainFrom(this.#pendingAfter);
+    this.#compactedRevision = state.compactedRevision;
+    state.retainFrom(state.retainedRevision);
   }
 
   get isOpen(): boolean {
@@ -147,8 +148,9 @@ export class MemberArchive {
   applied(): void {
     const { revision, compactedRevision } = this.parts.state;
     this.#times.applied(revision);
-    const isDue = compactedRevision > this.#pendingAfter || revision - this.#pendingAfter >= sealRevisionsMax;
-    if (isDue && this.isSealing) void this.#seal();
+    if (compactedRevision === this.#compactedRevision) return;
+    this.#compactedRevision = compactedRevision;
+    if (this.isSealing) void this.#seal();
   }
 
   /** Resolves when what is compacted is also archived, or cannot be. */
@@ -197,7 +199,10 @@ export class MemberArchive {
       await turns.next();
       const flushTime = this.#flushTime;
       this.#flushTime = "soon";
-      const hasSealed = await this.failures.attempt(sealing, () => this.#sealer.sealDue(flushTime));
+      const { memberId, members } = member.peers.status();
+      const isUrgent = flushTime === "now" || member.isOutOfSpace();
+      const turn = isUrgent ? firstTurn : turnOf(memberId, members);
+      const hasSealed = await this.failures.attempt(sealing, () => this.#sealer.sealDue(flushTime, turn));
       this.#limitSweep(member);
       this.#sealing = undefined;
       resolve();
@@ -209,8 +214,8 @@ export class MemberArchive {
   /** The sweep waits for the archive, unless the archive cannot be written and the store needs the space. */
   #limitSweep({ isOutOfSpace }: RunningMember): void {
     const { state, onReleased } = this.#options;
-    this.#pendingAfter = Math.max(this.#givenUp, this.isOpen ? this.archivedRevision : state.retainedRevision);
-    state.retainFrom(!this.isSealing && (isOutOfSpace() || this.#isDiskLow()) ? Infinity : this.#pendingAfter);
+    const pendingAfter = Math.max(this.#givenUp, this.isOpen ? this.archivedRevision : state.retainedRevision);
+    state.retainFrom(!this.isSealing && (isOutOfSpace() || this.#isDiskLow()) ? Infinity : pendingAfter);
     if (!this.#options.scope.stopped) onReleased();
   }
 

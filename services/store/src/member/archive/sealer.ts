@@ -17,22 +17,21 @@ import { diskMarginBytes } from "../disk-alarm.ts";
 import { sealCheckBytes, sealDelayMsMax, sealFreeShareMax, sealMarginShare, sealRevisionsMax } from "./limits.ts";
 import type { ArchiveParts } from "./parts.ts";
 import type { RevisionTimes } from "./revision-times.ts";
+import { SealSchedule, type Turn } from "./seal-schedule.ts";
 
 type SealerParts = Omit<ArchiveParts, "scope" | "pause" | "requireRoom">;
 
 export class Sealer {
   readonly #parts: SealerParts;
   readonly #times: RevisionTimes;
-  readonly #delayMs: number;
+  readonly #schedule: SealSchedule;
   /** The database has this revision on disk. */
   #durable = 0;
-  /** Since when revisions have been waiting. */
-  #waitingSinceMs: number | undefined;
 
   constructor(parts: SealerParts, times: RevisionTimes) {
     this.#parts = parts;
     this.#times = times;
-    this.#delayMs = Math.min(sealDelayMsMax, segmentSpanMs(parts.settings));
+    this.#schedule = new SealSchedule(Math.min(sealDelayMsMax, segmentSpanMs(parts.settings)));
   }
 
   /** The first revisions that the database has and the archive lacks. */
@@ -42,19 +41,18 @@ export class Sealer {
   }
 
   /** Writes one segment if one is due. False if none was. */
-  async sealDue(flushTime: FlushTime): Promise<boolean> {
+  async sealDue(flushTime: FlushTime, turn: Turn): Promise<boolean> {
     const { state, clock } = this.#parts;
     const { pending } = this;
-    if (pending === undefined) {
-      this.#waitingSinceMs = undefined;
-      return false;
-    }
-    this.#waitingSinceMs ??= clock.monoMs();
-    const isLate = clock.monoMs() - this.#waitingSinceMs >= this.#delayMs;
-    const isLong = pending.last - pending.after >= sealRevisionsMax;
-    if (!isLate && !isLong && pending.after >= state.compactedRevision) return false;
+    const isDue = this.#schedule.isDue({
+      pending,
+      compactedRevision: state.compactedRevision,
+      nowMs: clock.monoMs(),
+      turn,
+    });
+    if (!isDue || pending === undefined) return false;
     await this.#seal(pending, flushTime);
-    if ((this.pending?.after ?? Infinity) >= pending.last) this.#waitingSinceMs = undefined;
+    if ((this.pending?.after ?? Infinity) >= pending.last) this.#schedule.caughtUp();
     return true;
   }
 
