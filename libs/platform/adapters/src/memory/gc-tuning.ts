@@ -1,4 +1,5 @@
 // GC tuning: samples the heap periodically and applies the decisions of heap-policy.ts to V8.
+import { randomInt } from "node:crypto";
 import { constants, performance, type PerformanceEntry, PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { optionalLibcFunction } from "../node/libc-function.ts";
@@ -19,6 +20,8 @@ const buffersApart = "--no-external-memory-accounted-in-global-limit";
 const flagsOf: Readonly<Record<HeapMode, readonly string[]>> = {
   // V8 would leave a small heap only a few megabytes of headroom.
   small: ["--heap-growing-percent=100", buffersApart],
+  // Store members allocate alike. With the same headroom, a quorum would collect at the same moment again and again.
+  "low-latency": [`--heap-growing-percent=${randomInt(125, 200)}`, buffersApart],
   // Buffers use up the headroom too, so large values would cause a full collection after every few megabytes.
   streaming: ["--heap-growing-percent=200", buffersApart],
   "light-load": ["--heap-growing-percent=30", buffersApart],

@@ -43,7 +43,7 @@ const trimAfter = { elapsedMs: 10_000, cpuMs: 250 } as const;
 const releaseEveryMs = 60_000;
 
 /** Selects how far the old generation may grow before the next full collection: by its size, unless the load is special. */
-export type HeapMode = HeapSize | "streaming" | "light-load";
+export type HeapMode = HeapSize | "streaming" | "light-load" | "low-latency";
 type HeapSize = "small" | "medium" | "large";
 
 export type HeapSample = {
@@ -121,7 +121,7 @@ export class HeapPolicy {
     const isLoadLight = this.#isLoadLight(sample) && !shouldCollect && !this.#favorsLatency;
     const isStreaming = sample.streamingCollections >= streamingCollectionsMin;
     return {
-      mode: modeOf(size, { isLoadLight, isStreaming }),
+      mode: modeOf(size, { isLoadLight, isStreaming, favorsLatency: this.#favorsLatency }),
       mayGrowYoung: this.#mayGrowYoung(size, sample),
       shouldReleasePages: !isIdle && !this.#favorsLatency && this.#isReleaseDue(size),
       // Beside a large heap, a trim would pause the process for too long.
@@ -207,8 +207,12 @@ function sizeOf(oldBytes: number): HeapSize {
   return oldBytes < smallBytesMax ? "small" : oldBytes < largeBytesMin ? "medium" : "large";
 }
 
-function modeOf(size: HeapSize, load: { readonly isLoadLight: boolean; readonly isStreaming: boolean }): HeapMode {
+function modeOf(
+  size: HeapSize,
+  load: Readonly<Record<"isLoadLight" | "isStreaming" | "favorsLatency", boolean>>,
+): HeapMode {
   if (size === "small" && load.isStreaming) return "streaming";
+  if (size === "small" && load.favorsLatency) return "low-latency";
   if (size !== "large" && load.isLoadLight) return "light-load";
   return size;
 }
