@@ -258,6 +258,15 @@ const storeBugs: readonly PlantedBug[] = [
     seed: 3,
   },
   {
+    name: "state-before-log",
+    what: "the state machine stores entries that the WAL has not synced: after a crash it is ahead of its log",
+    file: `${driver}/raft-member.ts`,
+    find: "!parts.raft.isApplyingUnstable || parts.wal.whenDurable()",
+    replace: "true",
+    narrow: { faults: ["kill", "slow-disk", "stalled-disk"], faultEveryMs: 300 },
+    seed: 1,
+  },
+  {
     name: "forwarded-twice",
     what: "a proposal that is sent again after a broken connection is applied twice",
     file: `${driver}/raft-member.ts`,

@@ -125,6 +125,7 @@ export class SimSite implements Site {
     const machine = this.#machine(number);
     const network = this.#network;
     machine.process?.kill();
+    machine.storage.kill();
     network.setDown(`m${number}`, false);
     const fail = (error: unknown): void => {
       if (!process.alive) return;

@@ -155,6 +155,7 @@ export class Member {
     this.#highestApplied = Math.max(this.#highestApplied, this.node?.state.appliedIndex ?? 0);
     this.isRepairing = false;
     this.#process?.kill();
+    this.machine.database?.storage.kill();
     this.node = undefined;
     this.#service = undefined;
     this.state = "down";

@@ -54,6 +54,7 @@ export type { Lifeline, Lifelines, OnBeat } from "./lifeline.ts";
 export type { Names, ServiceRecord } from "./names.ts";
 export type { NetProbe, ProbeAnswer } from "./net-probe.ts";
 export type {
+  CommitBarrier,
   DeferredChanges,
   FlushTime,
   StorageFiles,

@@ -40,6 +40,9 @@ export interface DeferredChanges {
   settle(): void;
 }
 
+/** Gives true, at once or later, when the changes so far may become durable. With false they may not, which counts as a full disk. */
+export type CommitBarrier = () => true | Promise<boolean>;
+
 export type FlushTime = "now" | "soon";
 
 /**
@@ -101,6 +104,8 @@ export interface OrderedStorage {
    * undone.
    */
   defer(changes: DeferredChanges): void;
+  /** Makes every commit call `barrier` when its changes are fixed, and wait for it. It replaces an earlier one. */
+  commitAfter(barrier: CommitBarrier): void;
   /**
    * Resolves when everything written so far is durable. `soon` waits for the next scheduled commit instead of forcing
    * one. Rejects with AppError `disk.full` while the changes do not fit; they are kept, and committed once they do.

@@ -1,8 +1,9 @@
 // OrderedStorage in memory, for tests and the simulator. A write that throws is undone. `crash` reverts the tables to
 // the last completed `flush`, the oldest state that a real machine can restart with. The port's key size limit is
 // enforced, so code that passes here also passes on LMDB. Every few writes it commits, which stores the deferred rows.
-import { assert, emptyBytes, must, OrderedMap, type Prng } from "@keelson/base";
+import { AppError, assert, emptyBytes, must, OrderedMap, type Prng } from "@keelson/base";
 import type {
+  CommitBarrier,
   DeferredChanges,
   OrderedStorage,
   OrderedTable,
@@ -24,6 +25,7 @@ export class MemoryStorage implements OrderedStorage {
   readonly #tables = new Map<string, MemoryTable>();
   #undo: Undo[] | undefined;
   #deferred: DeferredChanges | undefined;
+  #barrier: CommitBarrier | undefined;
   /** The undo log since the last commit. */
   #uncommitted: Undo[] = [];
   #writes = 0;
@@ -57,6 +59,10 @@ export class MemoryStorage implements OrderedStorage {
     this.#deferred = changes;
   }
 
+  commitAfter(barrier: CommitBarrier): void {
+    this.#barrier = barrier;
+  }
+
   #attempt<T>(body: () => T): T {
     assert(this.#undo === undefined, "writes are not nested");
     const undo: Undo[] = [];
@@ -87,7 +93,14 @@ export class MemoryStorage implements OrderedStorage {
   }
 
   async flush(): Promise<void> {
-    this.beginFlush()();
+    const finish = this.beginFlush();
+    if (this.#barrier !== undefined) await this.passBarrier();
+    finish();
+  }
+
+  /** Call it right after `beginFlush`. Rejects if that state may not become durable. */
+  async passBarrier(): Promise<void> {
+    if ((await this.#barrier?.()) === false) throw new AppError("disk.full", "the log has not stored the changes");
   }
 
   /** Captures the current state, which becomes durable when the returned function is called. Later writes do not. */
@@ -104,9 +117,16 @@ export class MemoryStorage implements OrderedStorage {
     };
   }
 
+  /** What the end of its process may leave: all changes, unless their commit would still have to wait. */
+  kill(): void {
+    if ((this.#barrier?.() ?? true) !== true) this.crash();
+    this.#barrier = undefined;
+  }
+
   /** What a crash of the machine may leave: everything since the last flush is gone. With `prng` it tears files, and counts them. */
   crash(prng?: Prng): number {
     this.#deferred = undefined;
+    this.#barrier = undefined;
     this.#uncommitted = [];
     for (const table of this.#tables.values()) table.revert();
     return this.files.crash(prng);

@@ -66,8 +66,10 @@ export function createSimStorage(
     table: (name) => storage.table(name),
     write: (body) => storage.write(body),
     defer: (changes) => storage.defer(changes),
-    flush: () => {
+    commitAfter: (barrier) => storage.commitAfter(barrier),
+    flush: async () => {
       const finish = storage.beginFlush();
+      await storage.passBarrier();
       return synced(options, async () => {
         if (options.weather.full) throw new AppError("disk.full", "no space left on device");
         finish();

@@ -96,6 +96,8 @@ export interface Core {
   installed: SnapshotMark | undefined;
   /** The last index emitted in a commit effect. */
   applying: number;
+  /** Whether committed entries are emitted before this member's own copy of them is durable. */
+  mayApplyUnstable: boolean;
 }
 
 /** Queues a message that does not depend on a disk write. */

@@ -26,7 +26,10 @@ export interface PersistEffect {
   readonly messages: readonly Message[];
 }
 
-/** Entries that are durable locally and on a quorum. Apply them in order, then call `applied` with the last index. */
+/**
+ * Entries that are durable on a quorum, and also locally unless `Raft.mayApplyUnstable` is set. Apply them in order, then
+ * call `applied` with the last index.
+ */
 export interface CommitEffect {
   readonly kind: "commit";
   readonly entries: readonly Entry[];

@@ -108,6 +108,7 @@ export class Raft {
       nextAck: 1,
       installed: undefined,
       applying: log.applied,
+      mayApplyUnstable: false,
     };
     resetElectionTimer(this.#core);
   }
@@ -152,6 +153,19 @@ export class Raft {
    */
   set patience(timeouts: number) {
     this.#core.patience = timeouts;
+  }
+
+  /**
+   * Lets committed entries be applied before they are `stable`, so that no answer waits for a disk that the quorum does
+   * not need. The driver must then keep the state machine from storing them before the log has.
+   */
+  set mayApplyUnstable(isAllowed: boolean) {
+    this.#core.mayApplyUnstable = isAllowed;
+  }
+
+  /** True while an entry that was handed out to be applied is not durable on this member. */
+  get isApplyingUnstable(): boolean {
+    return this.#core.applying > this.#core.log.stable;
   }
 
   /** True when this member is the leader and a quorum was active within the last election timeout. */

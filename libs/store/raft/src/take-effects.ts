@@ -68,12 +68,15 @@ export function committedAfter({ log }: Core, index: number): readonly Entry[] {
   return log.slice(index + 1, log.committed, commitLimits);
 }
 
-/** The next batch of entries that are committed and locally durable. Empty until the previous batch is applied. */
+/** The next batch of entries to apply. Empty until the previous batch is applied. */
 function takeCommitted(core: Core): readonly Entry[] {
   const { log, applying } = core;
-  const to = Math.min(log.committed, log.stable);
+  const to = core.mayApplyUnstable ? log.committed : Math.min(log.committed, log.stable);
   if (core.installing !== undefined || to <= applying || log.applied < applying) return [];
-  const entries = log.slice(applying + 1, to, commitLimits);
+  const committed = log.slice(applying + 1, to, commitLimits);
+  // A membership change also acts outside the state machine, so a restart must not take it back.
+  const waiting = committed.findIndex(({ kind, index }) => kind === "membership" && index > log.stable);
+  const entries = waiting === -1 ? committed : committed.slice(0, waiting);
   core.applying += entries.length;
   return entries;
 }

@@ -1,4 +1,4 @@
-// Members tell each other how far they have applied the log. An applied entry is durable, so a member whose log ends
+// Members tell each other how far they have applied the durable part of their log. A member whose log ends
 // before that has been put back to an older copy, and has forgotten what it acknowledged since. Its handshake is rejected.
 import { appliedReportMs, appliedSaveMs } from "./limits.ts";
 import type { PeerHandler } from "./peer-transport.ts";
@@ -31,7 +31,7 @@ export class AppliedReports {
 
   send(): void {
     const { options, raft } = this.#member.parts;
-    options.transport.reportApplied?.(raft.view().applied);
+    options.transport.reportApplied?.(Math.min(raft.view().applied, raft.stable));
   }
 
   /** Saves the peers' reports. Never rejects. */

@@ -2,7 +2,7 @@
 // Every member applies every index exactly once, in order. `apply` is synchronous and, apart from `installSnapshot`,
 // the only writer of the state machine. The store uses this interface and `raft-group.ts` implements it.
 import type { AppError, LogIndex, Term } from "@keelson/base";
-import type { Clock, Disk, Entropy, FlushTime, Scope, Telemetry } from "@keelson/ports";
+import type { Clock, CommitBarrier, Disk, Entropy, FlushTime, Scope, Telemetry } from "@keelson/ports";
 import type { Member, MemberChange, MemberId } from "./member.ts";
 import type { LoggedEntry } from "./entry-kinds.ts";
 import type { HashPoint, PeerTransport } from "./peer-transport.ts";
@@ -51,6 +51,11 @@ export interface ReplicatedStateMachine {
    * state machine's next periodic commit instead of forcing one.
    */
   flush(when?: FlushTime): Promise<void>;
+  /**
+   * Called once. The state machine promises to pass `barrier` before it makes anything durable. It then also gets entries
+   * that a quorum holds, but this member's log does not yet.
+   */
+  commitAfter?(barrier: CommitBarrier): void;
   /** The state at `appliedIndex`. Called between two `apply`s; chunks are pulled later. */
   readSnapshot(request?: Uint8Array): StateMachineSnapshot;
   /** Says what kinds of snapshot this member can install. The leader's `readSnapshot` gets these bytes. */

@@ -175,3 +175,6 @@ export const lostStatePollMs = 25;
 export const lostStatePollsMax = 20;
 /** A removed member waits this long before it exits, so that its last responses reach the others. */
 export const removedLingerMs = 500;
+
+/** The largest share of a WAL segment that a member leaves unused, so that members rotate at different times. */
+export const walUnusedShareMax = 1 / 8;

@@ -104,6 +104,7 @@ export class RaftMember {
       onForeseen: (last) => this.#resendLostProposals(last),
       guarded: (step) => this.#unlessEnded(step),
     });
+    parts.options.stateMachine.commitAfter?.(() => !parts.raft.isApplyingUnstable || parts.wal.whenDurable());
   }
 
   get members(): readonly Member[] {
@@ -234,10 +235,20 @@ export class RaftMember {
   #turn(): void {
     this.#handOutProposals();
     this.parts.reads.ask(this.#now(), (context) => this.raft.readIndex(context));
+    this.raft.mayApplyUnstable = this.#mayApplyUnstable();
     for (const effect of this.raft.takeEffects()) this.#execute(effect);
     this.applier.answerAhead();
     this.#outbox.flush();
     this.#reportStatus();
+  }
+
+  /**
+   * The state machine's commits then wait for the WAL. So the WAL must not wait for space, which only such a commit might
+   * free. A learner is left out, because a replica records on disk how far it has come.
+   */
+  #mayApplyUnstable(): boolean {
+    const { options, wal } = this.parts;
+    return options.stateMachine.commitAfter !== undefined && wal.hasRoom && !this.cachedStatus.isLearner;
   }
 
   #execute(effect: Effect): void {

@@ -26,6 +26,7 @@ export class WalFiles {
   readonly #segmentBytes: number;
   #prepared: Promise<DiskFile> | undefined;
   #preparedSequence = 0;
+  #hasReserve = true;
   /** Segments that were found preallocated and never written. */
   readonly #unused = new Set<number>();
 
@@ -33,6 +34,11 @@ export class WalFiles {
     this.#disk = disk;
     this.#directory = directory;
     this.#segmentBytes = segmentBytes;
+  }
+
+  /** False once the disk has had no room for the next segment, until it has for a later one. */
+  get hasReserve(): boolean {
+    return this.#hasReserve;
   }
 
   /** Reads the whole log. Throws AppError `wal.damaged` or `wal.foreign` and leaves the files as they are. */
@@ -100,7 +106,10 @@ export class WalFiles {
   #prepare(sequence: number): void {
     this.#preparedSequence = sequence;
     this.#prepared = this.#create(sequence);
-    this.#prepared.catch(() => {}); // the error surfaces when the segment is needed
+    this.#prepared.then(
+      () => (this.#hasReserve = true),
+      () => (this.#hasReserve = false), // the error surfaces when the segment is needed
+    );
   }
 
   async remove(sequences: readonly number[]): Promise<void> {

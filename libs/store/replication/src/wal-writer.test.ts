@@ -35,6 +35,27 @@ describe("the log writer", () => {
     expect((await open(disk)).recovered).toMatchObject({ restoring, segments: [{ sequence: 2 }] });
   });
 
+  test("begins its segments at other entries than another member's", async () => {
+    const firstEntries = async (memberId: bigint) => {
+      const where = {
+        disk: createMemoryDisk(),
+        directory: "/wal",
+        owner: { ...owner, memberId },
+        segmentBytes: 65_536,
+      };
+      const { wal } = await openWal({ ...where, clock, telemetry: silentTelemetry, onFatal: () => {} });
+      const firsts = [];
+      for (let index = 1; firsts.length < 5; index++) {
+        const { segment } = wal;
+        await new Promise<void>((resolve) => wal.append([entry(index, 1, 100)], resolve));
+        if (wal.segment > segment) firsts.push(index);
+      }
+      await wal.close();
+      return firsts;
+    };
+    expect(new Set([...(await firstEntries(1n)), ...(await firstEntries(2n))]).size).toBe(10);
+  });
+
   test("keeps what it confirmed, whatever the crash left of the rest", async () => {
     for (let seed = 0; seed < 40; seed++) {
       const prng = createPrng(`wal-${seed}`);

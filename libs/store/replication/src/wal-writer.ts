@@ -1,7 +1,7 @@
 // The WAL's only writer. Records queued during a sync form the next batch, which is one durable write (group commit).
 // Callbacks run in queue order once durable. The first failed write or sync is fatal: the kernel may have dropped the
 // pages, so `onFatal` must end the process. Only a full disk is waited out, by writing the whole batch again.
-import { assert, Deque, must } from "@keelson/base";
+import { assert, createPrng, Deque, must } from "@keelson/base";
 import type { Clock, Disk, DiskFile, Telemetry } from "@keelson/ports";
 import {
   batchBytes,
@@ -16,7 +16,7 @@ import {
   walSegmentBytes,
 } from "@keelson/wal";
 import { isDiskFull, SpaceWaiter } from "./disk-space.ts";
-import { walBufferBytesMax } from "./limits.ts";
+import { walBufferBytesMax, walUnusedShareMax } from "./limits.ts";
 import { WalFiles } from "./wal-files.ts";
 import { WalScrub } from "./wal-scrub.ts";
 
@@ -63,6 +63,8 @@ export class WalWriter {
   #segments: { sequence: number; lastEntryIndex: number; endOffset: number }[];
   #file: DiskFile | undefined;
   #offset = 0;
+  /** The offset that no batch of the current segment passes, unless it is the first. */
+  #rotationBytes = 0;
   #batch: number;
   #hardState: RawRecord;
   #mark: RawRecord;
@@ -77,6 +79,7 @@ export class WalWriter {
   #busySinceMs: number | undefined;
   #lastWriteMs = 0;
   #idle: (() => void)[] = [];
+  readonly #onFailure = new Set<() => void>();
 
   constructor(options: WalOptions, files: WalFiles, recovered: RecoveredLog) {
     this.#options = options;
@@ -112,6 +115,11 @@ export class WalWriter {
     return this.#space.isWaiting;
   }
 
+  /** True unless the disk is so full that a batch may soon have to wait for space. */
+  get hasRoom(): boolean {
+    return this.#files.hasReserve && !this.isFull;
+  }
+
   /** The sequence number of the segment that is being written. */
   get segment(): number {
     return must(this.#segments.at(-1), "a segment").sequence;
@@ -131,6 +139,7 @@ export class WalWriter {
     }
     this.#file = await this.#files.reopen(tail);
     this.#offset = tail.offset;
+    this.#rotationBytes = this.#rotationBytesOf(tail.segment);
   }
 
   /**
@@ -149,6 +158,20 @@ export class WalWriter {
       }
       void this.#run();
     }
+  }
+
+  /** Resolves with true once all queued records are on disk, and with false if they never will be. */
+  whenDurable(): Promise<boolean> {
+    if (!this.#running) return Promise.resolve(!this.#failed);
+    return new Promise((resolve) => {
+      const failed = (): void => resolve(false);
+      this.#onFailure.add(failed);
+      const onDurable = (): void => {
+        this.#onFailure.delete(failed);
+        resolve(true);
+      };
+      this.#queue.pushBack({ records: [], bytes: 0, onDurable });
+    });
   }
 
   /** Removes segments that hold nothing above `index`; a durable `compacted` record must say so first. */
@@ -214,6 +237,7 @@ export class WalWriter {
       }
     } catch (error) {
       this.#failed = true;
+      for (const failed of this.#onFailure) failed();
       if (!isDiskFull(error)) this.#options.onFatal(error);
     } finally {
       this.#running = false;
@@ -237,7 +261,7 @@ export class WalWriter {
 
   async #write(records: readonly RawRecord[]): Promise<void> {
     if (records.length === 0 && !this.#mustRotate) return;
-    if (this.#mustRotate || (this.#offset > 0 && this.#offset + batchBytes(records) > this.#segmentBytes)) {
+    if (this.#mustRotate || (this.#offset > 0 && this.#offset + batchBytes(records) > this.#rotationBytes)) {
       this.#mustRotate = false;
       await this.#file?.close();
       this.#file = undefined;
@@ -270,9 +294,19 @@ export class WalWriter {
   async #startSegment(sequence: number, records: readonly RawRecord[]): Promise<void> {
     this.#file = await this.#space.run(() => this.#files.next(sequence));
     this.#offset = 0;
+    this.#rotationBytes = this.#rotationBytesOf(sequence);
     this.#segments.push({ sequence, lastEntryIndex: 0, endOffset: 0 });
     const head = toRaw({ kind: "segment-head", ...this.#options.owner });
     await this.#writeHere([head, this.#hardState, this.#mark, ...this.#restoring, ...records]);
+  }
+
+  /**
+   * Members write the same bytes, and a rotation makes each fill another segment with zeros. So that the disks of a quorum
+   * are not busy with that together, each member leaves a different part of each segment unused.
+   */
+  #rotationBytesOf(sequence: number): number {
+    const share = createPrng(`${this.#options.owner.memberId}/${sequence}`).float() * walUnusedShareMax;
+    return Math.floor(this.#segmentBytes * (1 - share));
   }
 
   #note(records: readonly RawRecord[]): void {

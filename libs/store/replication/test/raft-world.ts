@@ -1,7 +1,7 @@
 // A Raft group for tests: real drivers on a virtual clock, in-memory disks and an in-memory network, with members that
 // can be killed, paused, slowed down and have their disks wiped.
 import { assert, createPrng, logIndex, must, text, utf8, term as toTerm } from "@keelson/base";
-import type { Disk, Entropy } from "@keelson/ports";
+import type { CommitBarrier, Disk, Entropy } from "@keelson/ports";
 import { afterEach } from "vitest";
 import { createScope } from "@keelson/process";
 import { createMemoryDisk, createVirtualClock, type MemoryDisk, silentTelemetry } from "@keelson/sim";
@@ -20,6 +20,7 @@ class ListMachine implements ReplicatedStateMachine {
   #term = toTerm(0);
   durable = { commands: [] as string[], index: 0 };
   snapshots = 0;
+  #barrier: CommitBarrier | undefined;
 
   apply(entries: readonly CommittedEntry[]): void {
     for (const entry of entries) {
@@ -29,9 +30,13 @@ class ListMachine implements ReplicatedStateMachine {
       this.#term = entry.term;
     }
   }
-  flush(): Promise<void> {
-    this.durable = { commands: [...this.commands], index: this.appliedIndex };
-    return Promise.resolve();
+  async flush(): Promise<void> {
+    const state = { commands: [...this.commands], index: this.appliedIndex };
+    const barrier = this.#barrier;
+    if ((await barrier?.()) !== false && barrier === this.#barrier) this.durable = state;
+  }
+  commitAfter(barrier: CommitBarrier): void {
+    this.#barrier = barrier;
   }
   readSnapshot() {
     const image = utf8(JSON.stringify(this.commands));
@@ -50,6 +55,7 @@ class ListMachine implements ReplicatedStateMachine {
     await this.flush();
   }
   crash(): void {
+    this.#barrier = undefined;
     this.commands = [...this.durable.commands];
     this.appliedIndex = logIndex(this.durable.index);
   }

@@ -19,7 +19,7 @@ it("announces an installed snapshot before anybody can look at it, and resolves 
   const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
   const machine = createStoreStateMachine({
     state,
-    storage: {},
+    storage: { commitAfter: () => undefined },
     turns: { next: () => Promise.resolve() },
     clock,
     onForeseen: () => undefined,

@@ -10,7 +10,7 @@ import type { SnapshotRoom } from "./snapshot-room.ts";
 
 export type ApplyLoopOptions = {
   readonly state: StoreState;
-  readonly storage: Pick<OrderedStorage, "pressure" | "isFull">;
+  readonly storage: Pick<OrderedStorage, "pressure" | "isFull" | "commitAfter">;
   readonly copyExpiry?: CopyExpiry;
   readonly snapshotRoom?: SnapshotRoom;
   readonly turns: Pick<Turns, "next">;
@@ -66,6 +66,7 @@ export function createStoreStateMachine(options: ApplyLoopOptions): ReplicatedSt
       return results.map(({ index }) => index);
     },
     flush: (when) => state.flush(when),
+    commitAfter: (barrier) => storage.commitAfter(barrier),
     snapshotRequest: async () => {
       options.snapshotRoom?.admit();
       return state.copies.request();

@@ -88,3 +88,23 @@ test("a writer that heeds the pressure deletes rows with far less room than one 
   expect(storage.size().usedBytes).toBeLessThan(100_000);
   await storage.close();
 });
+
+test("a commit waits for its barrier, and keeps its changes if that refuses", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "barrier-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const storage = openLmdbStorage({ directory });
+  const table = storage.table("t");
+  let mayCommit = false;
+  storage.commitAfter(async () => mayCommit);
+  storage.write(() => table.put(utf8("kept"), utf8("1")));
+  await expect(storage.flush()).rejects.toMatchObject({ code: "disk.full" });
+  mayCommit = true;
+  await storage.flush();
+
+  mayCommit = false;
+  storage.write(() => table.put(utf8("not in the log"), utf8("2")));
+  await storage.close();
+  const reopened = openLmdbStorage({ directory });
+  expect([...reopened.table("t").range(utf8(""), undefined)].map(({ key }) => key)).toEqual([utf8("kept")]);
+  await reopened.close();
+});

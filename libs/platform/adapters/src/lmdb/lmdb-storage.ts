@@ -7,6 +7,7 @@ import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError, assert, messageOf, runToEnd } from "@keelson/base";
 import {
+  type CommitBarrier,
   DamageError,
   type DamageListener,
   type DeferredChanges,
@@ -79,6 +80,7 @@ class LmdbStorage implements OrderedStorage {
   readonly #tables = new Map<string, LmdbTable>();
   readonly #snapshots = new TableSnapshots();
   #deferred: DeferredChanges | undefined;
+  #barrier: CommitBarrier = () => true;
   readonly #open: OpenChanges = { writing: false, count: 0, rows: 0, bytes: 0, denseBytes: 0 };
   #sealedBytes = 0;
   /** Kept until the file or the set of tables changes, since reading them takes a call into lmdb. */
@@ -148,6 +150,10 @@ class LmdbStorage implements OrderedStorage {
   defer(changes: DeferredChanges): void {
     assert(this.#deferred === undefined, "a storage has one owner of deferred changes");
     this.#deferred = changes;
+  }
+
+  commitAfter(barrier: CommitBarrier): void {
+    this.#barrier = barrier;
   }
 
   onDamage(listener: DamageListener): void {
@@ -286,7 +292,8 @@ class LmdbStorage implements OrderedStorage {
       }
       const changes = this.files.changes();
       const unseal = this.#seal();
-      if (await this.files.sync(changes)) return await this.#committed(changes, fileBytesBefore);
+      const mayCommit = await Promise.all([this.files.sync(changes), Promise.resolve(this.#barrier())]);
+      if (mayCommit.every(Boolean)) return await this.#committed(changes, fileBytesBefore);
       unseal();
       this.#postponeCommit();
     } catch (error) {
