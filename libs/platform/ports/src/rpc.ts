@@ -12,6 +12,8 @@ export interface RpcMethod<Request, Response> {
   encodeRequest(message: Init<Request>): Uint8Array;
   /** An encoding in two parts. A stream may use it to send a large last field without copying it. */
   encodeRequestParts?(message: Init<Request>): readonly [front: Uint8Array, tail: Uint8Array];
+  /** The same for the responses of a stream. */
+  encodeResponseParts?(message: Init<Response>): readonly [front: Uint8Array, tail: Uint8Array];
   decodeRequest(bytes: Uint8Array): Request;
   encodeResponse(message: Init<Response>): Uint8Array;
   decodeResponse(bytes: Uint8Array): Response;
@@ -234,6 +236,8 @@ export interface RpcCallOptions {
 /** The client's end of a call with streams. */
 export interface RpcStream<Request, Response> {
   send(message: Init<Request>): boolean;
+  /** Writes what was sent to the network now, instead of together with the rest of this turn's output. */
+  flush?(): void;
   drained(): Promise<void>;
   /** No more requests. */
   end(): void;

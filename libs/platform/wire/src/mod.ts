@@ -20,3 +20,4 @@ export { JsonError, messageFromJson, messageToJson, messageToJsonPieces } from "
 export { otherResource, resourceOfKey } from "./resource-of-key.ts";
 export type { Beacon, Envelope, RevisionEvent, RevisionRecord } from "./event-envelope.ts";
 export { decodeBeacon, decodeEnvelope, encodeBeacon, encodeEnvelope, peekRevision } from "./event-envelope.ts";
+export { withLastField } from "./message-parts.ts";

@@ -62,7 +62,7 @@ const texts = (buckets: readonly BucketToWrite[]): Map<string, string[]> =>
   new Map(
     buckets.map(({ name, content }) => [
       new TextDecoder().decode(name),
-      [...content].flatMap((row) => (row === undefined ? [] : [`${toHex(row.key)}=${toHex(row.value)}`])),
+      [...content].flatMap((row) => (row === undefined ? [] : [`${toHex(row.key)}=${toHex(row.value as Uint8Array)}`])),
     ]),
   );
 

@@ -2,5 +2,5 @@
 export { damaged } from "./damaged.ts";
 export { type BoltFile, type BoltReading, openBolt, readBucket, type Wanted } from "./read.ts";
 export { readMeta } from "./meta.ts";
-export type { BoltRow } from "./page.ts";
+export type { BoltRow, LazyValue, RowToWrite } from "./page.ts";
 export { boltFileBytes, type BucketSize, type BucketToWrite, writeBolt } from "./write.ts";

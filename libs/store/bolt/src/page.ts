@@ -39,6 +39,17 @@ export interface BoltRow {
   readonly value: Uint8Array;
 }
 
+/** A value that is read only when its page is encoded, straight into that page. */
+export interface LazyValue {
+  readonly length: number;
+  copyTo(out: Uint8Array, at: number): void;
+}
+
+export interface RowToWrite {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array | LazyValue;
+}
+
 /** The row of a leaf, as views of its page. */
 export interface LeafRow extends BoltRow {
   readonly isBucket: boolean;
@@ -88,7 +99,7 @@ export function pageCount(rowBytes: number): number {
 }
 
 /** A row to be written to a page. That of a branch has a `page`, and an empty value. */
-export interface PageRow extends BoltRow {
+export interface PageRow extends RowToWrite {
   readonly page?: number;
   readonly isBucket?: boolean;
 }
@@ -115,7 +126,8 @@ export function encodePage(id: number, kind: number, rows: readonly PageRow[], r
       writeU64(view, element + 8, page);
     }
     out.set(key, data);
-    out.set(value, data + key.length);
+    if (value instanceof Uint8Array) out.set(value, data + key.length);
+    else value.copyTo(out, data + key.length);
     data += key.length + value.length;
     element += elementBytes;
   }

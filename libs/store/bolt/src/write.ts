@@ -5,7 +5,7 @@ import { assert, emptyBytes } from "@keelson/base";
 import { keyBytesMax as keyLimit, pageBytes, pageFillBytes } from "./limits.ts";
 import { viewOf, writeU64 } from "./little-endian.ts";
 import { encodeMetas } from "./meta.ts";
-import { type BoltRow, elementBytes, encodePage, headerBytes, pageKinds, type PageRow, pageCount } from "./page.ts";
+import { elementBytes, encodePage, headerBytes, pageKinds, type PageRow, pageCount, type RowToWrite } from "./page.ts";
 
 /** What must be known about a bucket before writing starts. */
 export interface BucketSize {
@@ -18,7 +18,7 @@ export interface BucketSize {
 
 export interface BucketToWrite extends BucketSize {
   /** The rows in key order. `undefined` produces an empty chunk, so that the caller can yield to the event loop. */
-  readonly content: Iterable<BoltRow | void>;
+  readonly content: Iterable<RowToWrite | void>;
 }
 
 /** The exact size of the file. */

@@ -14,13 +14,7 @@ export interface PastView extends Pick<StoreParts, "tables" | "log" | "counts"> 
   isCurrent(): boolean;
 }
 
-/** The encoded key-value at the view's revision, undefined if there was none. */
-export function valueAt(view: PastView, key: Uint8Array): Uint8Array | undefined {
-  const stored = storedAt(view, key);
-  return stored === undefined ? undefined : view.log.whole(stored);
-}
-
-/** As `valueAt`, but the result may be a reference. */
+/** The stored key-value at the view's revision, which may be a reference. Undefined if there was none. */
 export function storedAt(view: PastView, key: Uint8Array): Uint8Array | undefined {
   const current = view.tables.current.get(key);
   if (view.isCurrent() || (current !== undefined && modRevisionOf(current) <= view.revision)) return current;

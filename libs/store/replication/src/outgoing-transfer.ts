@@ -1,9 +1,9 @@
 // The sending end of a Raft snapshot that outlives its connection. The sender keeps the bytes that the receiver has not
 // acknowledged. After a cut it connects again, learns how many bytes the receiver has, and continues there. The other
 // end is incoming-transfers.ts.
-import { AppError, concatBytes, emptyBytes, type Init, must } from "@keelson/base";
+import { AppError, emptyBytes, type Init, must } from "@keelson/base";
 import { type RpcChannel, RpcError, type RpcMethod, rpcStatus, type RpcStream, type Scope } from "@keelson/ports";
-import { ByteWriter, raftpb } from "@keelson/wire";
+import { raftpb, withLastField } from "@keelson/wire";
 import {
   snapshotMessageBytes,
   snapshotSendStallMs,
@@ -33,18 +33,14 @@ type Call = {
   isOver: boolean;
 };
 
-/** The tag of TransferPart.chunk. */
-const chunkTag = 0x2a;
+/** The number of TransferPart.chunk. */
+const chunkField = 5;
 
 /** With a second copy of each chunk, collections would be so frequent that the unacknowledged ones reach the old generation. */
 const transferWithoutCopies: RpcMethod<raftpb.TransferPart, raftpb.TransferAck> = {
   ...raftpb.Transport.Transfer,
-  encodeRequestParts: ({ chunk = emptyBytes, ...fields }) => {
-    const chunkHead = new ByteWriter();
-    chunkHead.uint32(chunkTag);
-    chunkHead.uint32(chunk.length);
-    return [concatBytes([raftpb.TransferPart.encode(fields), chunkHead.finish()]), chunk];
-  },
+  encodeRequestParts: ({ chunk = emptyBytes, ...fields }) =>
+    withLastField(raftpb.TransferPart.encode(fields), { number: chunkField, bytes: chunk }),
 };
 
 export class OutgoingTransfer {

@@ -148,7 +148,9 @@ export class PeerLink {
   }
 
   #write(stream: FrameStream, messages: readonly PeerMessage[]): void {
-    if (stream.send({ messages: messages.map(encodePeerMessage) })) return;
+    const hasRoom = stream.send({ messages: messages.map(encodePeerMessage) });
+    stream.flush?.(); // so that the peer works while this member applies entries and answers clients
+    if (hasRoom) return;
     this.#blocked = true;
     void stream.drained().then(() => {
       if (this.#stream !== stream) return;

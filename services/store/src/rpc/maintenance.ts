@@ -14,7 +14,7 @@ import { purgeLog } from "../member/reclaim-loop.ts";
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb } from "@keelson/wire";
 import { responseOf, valueOf } from "./outcome.ts";
-import { sendSnapshot } from "./snapshot.ts";
+import { sendSnapshot, snapshotMethod } from "./snapshot.ts";
 import { apiVersion, clusterVersion, storageVersion } from "../version.ts";
 
 const { AlarmAction, AlarmType, Maintenance } = etcdserverpb;
@@ -64,7 +64,7 @@ export function maintenanceService(node: StoreNode, secrets: Secrets): RpcRegist
       const { hash, hashRevision, compactRevision } = await hashingAt(hashKv(node, request.revision));
       return { header, hash, compactRevision, hashRevision };
     }),
-    streaming(Maintenance.Snapshot, async (requests, sink, context) => {
+    streaming(snapshotMethod, async (requests, sink, context) => {
       for await (const _request of requests) await sendSnapshot(node, secrets, { sink, context });
     }),
     unary(Maintenance.MoveLeader, async (request) => {

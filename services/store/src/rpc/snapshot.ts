@@ -1,11 +1,22 @@
 // Maintenance.Snapshot: streams the state at the time of the call as an etcd database, at the client's pace, while
 // writes continue.
-import type { RpcCallContext, RpcSink, Secrets } from "@keelson/ports";
+import { emptyBytes } from "@keelson/base";
+import type { RpcCallContext, RpcMethod, RpcSink, Secrets } from "@keelson/ports";
 import { snapshotBlobBytes, snapshotTurnBytesMax } from "../member/limits.ts";
 import type { StoreNode } from "../member/store-node.ts";
 import { taken } from "../member/stalled-readers.ts";
-import type { etcdserverpb } from "@keelson/wire";
+import { etcdserverpb, withLastField } from "@keelson/wire";
 import { databaseVersion } from "../version.ts";
+
+/** The number of SnapshotResponse.blob. */
+const blobField = 3;
+
+/** Maintenance.Snapshot, without a copy of each blob. */
+export const snapshotMethod: RpcMethod<etcdserverpb.SnapshotRequest, etcdserverpb.SnapshotResponse> = {
+  ...etcdserverpb.Maintenance.Snapshot,
+  encodeResponseParts: ({ blob = emptyBytes, ...fields }) =>
+    withLastField(etcdserverpb.SnapshotResponse.encode(fields), { number: blobField, bytes: blob }),
+};
 
 /** Sends the database in blobs, then its SHA-256 in one of its own. */
 export async function sendSnapshot(

@@ -87,6 +87,10 @@ export class ClientCall implements LinkCall {
     return stream.queuedBytes < streamBufferBytesMax;
   }
 
+  flush(): void {
+    this.#link?.flush();
+  }
+
   drained(): Promise<void> {
     const stream = this.#stream;
     const waiting = stream === undefined ? this.#keptBytes : stream.queuedBytes;
@@ -246,6 +250,7 @@ export function openStream<Request, Response>(
       const parts = method.encodeRequestParts?.(message);
       return parts === undefined ? call.send(method.encodeRequest(message)) : call.sendParts(...parts);
     },
+    flush: () => call.flush(),
     drained: () => call.drained(),
     end: () => call.endRequests(),
     responses: inbox,

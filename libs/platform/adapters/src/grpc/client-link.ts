@@ -25,6 +25,8 @@ export interface CallLink {
   readonly lost: boolean;
   /** A stream has closed, so a queued call can start. */
   next(): void;
+  /** Writes the pending output. */
+  flush(): void;
 }
 
 export type LinkTarget = {
@@ -95,6 +97,10 @@ export class ClientLink<Call extends LinkCall> implements CallLink {
   /** Whether a call would start at once. */
   get hasRoom(): boolean {
     return this.#pump.connection.canOpen;
+  }
+
+  flush(): void {
+    this.#pump.flush();
   }
 
   /** Whether the server picked HTTP/1.1 in ALPN; known after the handshake. */

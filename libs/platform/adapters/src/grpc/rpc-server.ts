@@ -322,10 +322,13 @@ function serveUnary(method: Method, handler: UnaryHandler<unknown, unknown>): Se
 }
 
 function serveStream(method: Method, handler: StreamHandler<unknown, unknown>): Serve {
-  const encode = (message: unknown): Uint8Array =>
-    message instanceof Uint8Array ? message : method.encodeResponse(message as never);
+  const send = (call: ServerCall, message: unknown): boolean => {
+    if (message instanceof Uint8Array) return call.send(message);
+    const parts = method.encodeResponseParts?.(message as never);
+    return parts === undefined ? call.send(method.encodeResponse(message as never)) : call.send(...parts);
+  };
   return {
-    onStart: (call) => void runStream(call, handler, encode),
+    onStart: (call) => void runStream(call, handler, send),
     onMessage: (call, message) => {
       const inbox = call.inbox as Inbox<unknown>;
       try {
@@ -341,7 +344,7 @@ function serveStream(method: Method, handler: StreamHandler<unknown, unknown>): 
 async function runStream(
   call: ServerCall,
   handler: StreamHandler<unknown, unknown>,
-  encode: (message: unknown) => Uint8Array,
+  send: (call: ServerCall, message: unknown) => boolean,
 ): Promise<void> {
   const inbox = new Inbox<unknown>(call.stream);
   call.inbox = inbox;
@@ -351,7 +354,7 @@ async function runStream(
     const sink = {
       // Messages sent after the client has gone are dropped. Returning true keeps the handler from waiting, so it sees
       // the cancellation in its context.
-      send: (message: unknown) => call.send(encode(message)),
+      send: (message: unknown) => send(call, message),
       sendPieces: (message: RpcPieces) => call.sendPieces(message),
       drained: () => call.drained(),
       isCongested: () => call.stream.connectionQueuedBytes > connectionBufferBytesMax,

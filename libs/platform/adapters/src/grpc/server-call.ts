@@ -1,6 +1,6 @@
 // The server side of one gRPC call on an HTTP/2 stream: requests, responses, status, deadline and cancellation. A call
 // ends once, with a status in its trailers, or in its headers if nothing was sent before. Created by rpc-server.ts.
-import { messageOf } from "@keelson/base";
+import { concatBytes, messageOf } from "@keelson/base";
 import type { HeaderList, MessageHead, Stream, StreamReceiver } from "@keelson/http2";
 import {
   RpcError,
@@ -161,12 +161,14 @@ export class ServerCall implements StreamReceiver, RpcCallContext, PartialReques
     this.stream.headers(responseHead);
   }
 
-  /** Queues a message. False when the caller should wait for `drained`. */
-  send(message: Uint8Array): boolean {
+  /** Queues a message, which may be given in two parts. False when the caller should wait for `drained`. */
+  send(message: Uint8Array, tail?: Uint8Array): boolean {
     if (this.#ended) return true;
     this.sendHead();
     const { stream } = this;
-    stream.data(writeMessageHead(scratchHead, message.length), message);
+    const head = writeMessageHead(scratchHead, message.length + (tail?.length ?? 0));
+    if (tail === undefined) stream.data(head, message);
+    else stream.data(concatBytes([head, message]), tail);
     return stream.queuedBytes < streamBufferBytesMax;
   }
 

@@ -3,18 +3,26 @@
 // sorted by revision, and the second is the revision log. Like a dump, it is read in short steps as of the moment of the
 // call.
 import { emptyBytes, must, revision as toRevision, utf8 } from "@keelson/base";
-import { boltFileBytes, type BoltRow, type BucketSize, type BucketToWrite, writeBolt } from "@keelson/bolt";
+import {
+  boltFileBytes,
+  type BucketSize,
+  type BucketToWrite,
+  type LazyValue,
+  type RowToWrite,
+  writeBolt,
+} from "@keelson/bolt";
 import {
   type Change,
   changesOf,
+  copyOfKey,
   keyOf,
   modRevisionOf,
   type PastView,
   scanPages,
   StepMeter,
   type Steps,
+  storedAt,
   storedSegmentsBetween,
-  valueAt,
   wholeLengthOf,
 } from "@keelson/mvcc";
 import { mvccpb } from "@keelson/wire";
@@ -100,14 +108,14 @@ class HistoryRows {
   }
 
   /** The rows in order, and nothing where a step ends. */
-  *all(): Generator<BoltRow | void, void> {
+  *all(): Generator<RowToWrite | void, void> {
     let name: RowName = { revision: 0, sub: 0, deleted: false };
     while (this.#window !== undefined) {
       const { last } = this.#window;
       for (const { revision, key } of yield* this.#window.sort()) {
         // The original sub-revision is no longer known. It only has to be unique within the revision.
         name = { revision, sub: revision === name.revision ? name.sub + 1 : 0, deleted: false };
-        const value = must(valueAt(this.#compacted, key), "a key stays readable at a held revision");
+        const value = this.#whole(must(storedAt(this.#compacted, key), "a key stays readable at a held revision"));
         yield { key: encodeRowName(name), value };
         if (this.#meter.add(1, value.length)) yield;
       }
@@ -115,7 +123,7 @@ class HistoryRows {
       if (last !== undefined) yield* this.#collect(last);
     }
     for (const change of this.#changes()) {
-      const value = change.deleted ? deletion(change) : this.#compacted.log.whole(change.kv);
+      const value = change.deleted ? deletion(change) : this.#whole(change.kv);
       yield { key: encodeRowName(change), value };
       if (this.#meter.add(1, value.length)) yield;
     }
@@ -123,6 +131,10 @@ class HistoryRows {
     if (this.#isAhead) {
       yield { key: encodeRowName({ revision: this.#revision, sub: 0, deleted: false }), value: emptyBytes };
     }
+  }
+
+  #whole(stored: Uint8Array): LazyValue {
+    return { length: wholeLengthOf(stored), copyTo: (out, at) => this.#compacted.log.writeWhole(stored, out, at) };
   }
 
   get #isAhead(): boolean {
@@ -142,7 +154,7 @@ class HistoryRows {
       for (const stored of page) {
         const revision = modRevisionOf(stored);
         if (revision >= this.#logged) continue;
-        window.add(revision, keyOf(stored));
+        window.add(revision, copyOfKey(stored));
         onKey?.(stored);
       }
       yield* window.trim();
