@@ -6,6 +6,7 @@ import type { KeyBounds } from "./contract.ts";
 import { type PastView, storedAt } from "./history.ts";
 import { KeySorter, type TieBreak } from "./key-sorter.ts";
 import {
+  copyOfKey,
   createRevisionOf,
   keyOf,
   modRevisionOf,
@@ -126,7 +127,7 @@ function* findSorted(view: PastView, query: RangeQuery, found: Found): Steps {
   let left = query.sortOrder === NONE && !isFiltered(query) ? limit + 1 : Number.POSITIVE_INFINITY;
   const visit = (kv: Uint8Array): boolean => {
     if (!passes(kv, query)) return true;
-    sorter.add(keyOf(kv), direction * rankOf(view, kv, query.sortTarget));
+    sorter.add(copyOfKey(kv), direction * rankOf(view, kv, query.sortTarget));
     return --left > 0;
   };
   for (const _ of scan(view, query, { readsValues: byValue, visit })) {
