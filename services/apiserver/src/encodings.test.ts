@@ -1,6 +1,6 @@
 // Proves that responses come in protobuf wherever upstream's do, and that every int64 survives every encoding.
-import { decodeProtobuf, encodeProtobufObject, openProtobuf } from "@keelson/api";
-import { concatBytes, must, utf8 } from "@keelson/base";
+import { decodeProtobuf, encodeProtobufObject, openProtobuf, parseYaml } from "@keelson/api";
+import { concatBytes, must, text, utf8 } from "@keelson/base";
 import { createNodeClock } from "@keelson/adapters/node";
 import { beforeEach, expect, it } from "vitest";
 import { readSnapshot } from "./cache/feeder.ts";
@@ -52,6 +52,36 @@ it.each([2, listObjectsAtOnce + 1])("a list of %i is the same in protobuf as in 
   const list = await test.send({ path: maps, headers });
   expect(decoded(list, "core.v1.ConfigMapList")).toEqual({ ok: true, value: { metadata, items } });
 });
+
+it.each([0, 2, listObjectsAtOnce + 1])(
+  "a list of %i is the same in YAML, as a table and as metadata",
+  async (count) => {
+    for (let i = 0; i < count; i++) {
+      const metadata = { name: `m${i}`, namespace: "default", labels: { on: "yes" } };
+      const object = { apiVersion: "v1", kind: "ConfigMap", metadata, data: { lines: " one\n\ntwo\n\n" } };
+      await test.store.create(`/registry/configmaps/default/m${i}`, utf8(JSON.stringify(object)));
+    }
+    const whole = (await test.send({ path: maps })).json();
+    const inForm = (accept: string) => test.send({ path: maps, headers: { accept } });
+    const items = (whole["items"] as { metadata: { name: string } }[]).map(({ metadata }) => ({ metadata }));
+
+    const yaml = await inForm("application/yaml");
+    expect(yaml.headers["content-type"]).toBe("application/yaml");
+    expect(parseYaml(text(concatBytes(yaml.writes)))).toMatchObject({ ok: true, value: whole });
+    expect(yaml.writes.length > 1).toBe(count > listObjectsAtOnce);
+
+    const partial = await inForm("application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1");
+    expect(partial.json()).toMatchObject({ kind: "PartialObjectMetadataList", metadata: whole["metadata"], items });
+
+    const table = await inForm("application/json;as=Table;g=meta.k8s.io;v=v1");
+    expect(table.json()).toMatchObject({
+      kind: "Table",
+      metadata: whole["metadata"],
+      columnDefinitions: [{ name: "Name" }, { name: "Data" }, { name: "Age" }],
+      rows: items.map((object) => ({ cells: [object.metadata.name, 1, expect.any(String)], object })),
+    });
+  },
+);
 
 it("errors, deletions, metadata and discovery are protobuf too", async () => {
   await test.send({ method: "POST", path: maps, body: { metadata: { name: "a" } } });

@@ -79,6 +79,8 @@ export const listObjectsAtOnce = 1_000;
 /** In a resource with this many objects, those that a watch encodes in protobuf keep that encoding for lists. */
 export const keptListItemsMin = 1_000;
 export const listChunkBytes = 256 * 1024;
+/** YAML takes some ten times as long to write as JSON, so every list of it is sent in chunks, and those are smaller. */
+export const yamlChunkBytes = 16 * 1024;
 /** On a busy server, a chunk grows up to this size and the time to encode it. */
 export const listSliceMax = { bytes: 2 * 1024 * 1024, ms: 50 } as const;
 /** Objects that a list encodes, and that a selector examines, before they may yield to the event loop. */

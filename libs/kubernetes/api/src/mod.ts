@@ -189,7 +189,7 @@ export { openApiHash, openApiV2Document, openApiV3Document, openApiV3Index, open
 // tables and conversions: other forms of the same object
 export { convertTo } from "./convert/convert.ts";
 export type { AnyPrinter, Cell, Column } from "./tables/printer.ts";
-export { tableOf } from "./tables/table.ts";
+export { hasIndependentRows, tableOf } from "./tables/table.ts";
 
 export { acceptsOpenApiV2Protobuf, encodeOpenApiV2, openApiV2ProtobufType } from "./openapi/openapi-protobuf.ts";
 

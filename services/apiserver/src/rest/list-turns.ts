@@ -10,13 +10,17 @@ export function listTurns(clock: Clock): Turns {
 }
 
 /** Joins the pieces into chunks. A chunk grows for as long as its turn lasts, within the limits. */
-export async function* chunksInTurns(pieces: Iterable<Uint8Array>, turns: Turns): AsyncGenerator<Uint8Array> {
+export async function* chunksInTurns(
+  pieces: Iterable<Uint8Array>,
+  turns: Turns,
+  bytesMin = listChunkBytes,
+): AsyncGenerator<Uint8Array> {
   const chunk: Uint8Array[] = [];
   let bytes = 0;
   for (const piece of pieces) {
     chunk.push(piece);
     bytes += piece.length;
-    if (bytes < listChunkBytes || (bytes < listSliceMax.bytes && !turns.isOver)) continue;
+    if (bytes < bytesMin || (bytes < listSliceMax.bytes && !turns.isOver)) continue;
     yield concatBytes(chunk.splice(0));
     bytes = 0;
     await turns.next();

@@ -1,6 +1,23 @@
 // LIST: one page of objects in the form the client asked for.
-import { badRequest, type FailureStatus, formatApiVersion, type Kind, type KubeObject, tableOf } from "@keelson/api";
-import { decodeContinue, encodeContinue, first, parseListOptions, protobufMedia, type Shape } from "@keelson/rest";
+import {
+  badRequest,
+  type FailureStatus,
+  formatApiVersion,
+  hasIndependentRows,
+  type Kind,
+  type KubeObject,
+  tableOf,
+} from "@keelson/api";
+import type { Clock } from "@keelson/ports";
+import {
+  decodeContinue,
+  encodeContinue,
+  first,
+  type Negotiated,
+  parseListOptions,
+  protobufMedia,
+  type Shape,
+} from "@keelson/rest";
 import type { CachedObject } from "../cache/cached-object.ts";
 import { atVersion } from "../extensions/at-version.ts";
 import type { Conversions } from "../extensions/conversions.ts";
@@ -15,7 +32,7 @@ import type { ApiserverWorld } from "../world.ts";
 import { judgeErased } from "./erased-versions.ts";
 import { listBytes, type ListMetadata, partialMetadata } from "./forms.ts";
 import type { HooksOf } from "./kind-hooks.ts";
-import { listChunks } from "./list-chunks.ts";
+import { listChunks, type ShapedList, shapedJsonChunks, shapedYamlChunks } from "./list-chunks.ts";
 import { protobufList, protobufListChunks } from "./list-protobuf.ts";
 import { pastWarningsOf } from "./past-warnings.ts";
 import { type Page, readNextPage, readPage, type ReadStateParts, requestedRevisionOf } from "./read-state.ts";
@@ -40,8 +57,11 @@ export async function list(parts: ListParts, context: RequestContext, kind: Kind
   const failed = await prepareAll(parts, kind, page.objects);
   if (failed !== undefined) return answerFailure(failed);
   // At level RequestResponse the audit log needs the list, not its encoding.
-  if (form.shape.kind !== "object" || form.media === "yaml" || context.trail?.level === "RequestResponse")
-    return answerObject(shaped(context, kind, page, metadata, form.shape));
+  if (context.trail?.level === "RequestResponse") return answerWhole(shaped(context, kind, page, metadata, form.shape));
+  if (form.shape.kind !== "object" || form.media === "yaml") {
+    const count = page.objects.length;
+    return answerShaped(shaped(context, kind, page, metadata, form.shape), form, { count, clock: parts.world.clock });
+  }
   const isProtobuf = form.media === "protobuf";
   const head = { code: 200, contentType: isProtobuf ? protobufMedia : "application/json" };
   if (page.objects.length <= listObjectsAtOnce)
@@ -115,26 +135,55 @@ export async function prepareAll(
   );
 }
 
-function shaped(context: RequestContext, kind: Kind, page: Page, metadata: ListMetadata, shape: Shape): unknown {
+/** A list in any other form than that of whole objects in JSON or protobuf. */
+function answerShaped(
+  shapedList: ShapedList,
+  { media }: Negotiated,
+  { count, clock }: { readonly count: number; readonly clock: Clock },
+): Answer {
+  if (media === "yaml" && count > 0)
+    return { kind: "pieces", code: 200, contentType: "application/yaml", pieces: shapedYamlChunks(shapedList, clock) };
+  if (media === "json" && count > listObjectsAtOnce)
+    return { kind: "pieces", code: 200, contentType: "application/json", pieces: shapedJsonChunks(shapedList, clock) };
+  return answerWhole(shapedList);
+}
+
+function answerWhole({ envelope, field, items }: ShapedList): Answer {
+  return answerObject({ ...envelope, [field]: [...items] });
+}
+
+function shaped(context: RequestContext, kind: Kind, page: Page, metadata: ListMetadata, shape: Shape): ShapedList {
   // The pages of a long list would only push each other out of the cache of parsed objects.
   const isLong = page.next !== undefined || page.objects.length > listObjectsAtOnce;
-  const objects = page.objects.map((cached) =>
-    atVersion(isLong && kind.custom === undefined ? cached.transient : cached.object, kind),
-  );
+  const objects = page.objects
+    .values()
+    .map((cached) => atVersion(isLong && kind.custom === undefined ? cached.transient : cached.object, kind));
   switch (shape.kind) {
     case "object":
-      return { kind: kind.listKind, apiVersion: formatApiVersion(kind), metadata, items: objects };
+      return {
+        envelope: { kind: kind.listKind, apiVersion: formatApiVersion(kind), metadata },
+        field: "items",
+        items: objects,
+      };
     case "metadata":
       return {
-        kind: "PartialObjectMetadataList",
-        apiVersion: `meta.k8s.io/${shape.version}`,
-        metadata,
+        envelope: { kind: "PartialObjectMetadataList", apiVersion: `meta.k8s.io/${shape.version}`, metadata },
+        field: "items",
         items: objects.map((object) => partialMetadata(object, shape.version)),
       };
-    case "table":
-      return tableAnswer(context, kind, objects, { version: shape.version, metadata, header: true });
+    case "table": {
+      const tableWith = (rowObjects: readonly KubeObject[]): Table =>
+        tableAnswer(context, kind, rowObjects, { version: shape.version, metadata, header: true });
+      const { rows: _rows, ...envelope } = tableWith([]);
+      const items = hasIndependentRows(kind)
+        ? objects.map((object) => tableWith([object]).rows[0])
+        : tableWith([...objects]).rows;
+      return { envelope, field: "rows", items };
+    }
   }
 }
+
+type Table = Readonly<Record<string, unknown>> & { readonly rows: readonly unknown[] };
 
 export type TableOptions = {
   readonly version: string;
@@ -150,7 +199,7 @@ export function tableAnswer(
   kind: Kind,
   objects: readonly KubeObject[],
   options: TableOptions,
-): unknown {
+): Table {
   const include = first(context.query, "includeObject");
   const table = tableOf(kind, objects, {
     nowMs: options.nowMs ?? context.startedMs,

@@ -27,6 +27,8 @@ export type Printer<T extends KubeObject = KubeObject> = {
   readonly columns: readonly Column[];
   /** `table` has the objects of all rows, for a cell that depends on the others. */
   readonly row: (object: T, nowMs: number, table?: readonly T[]) => Row;
+  /** Set if `row` reads `table`. */
+  readonly comparesRows?: boolean;
 };
 /** A printer of some kind; the strategy that names it decides which objects it gets. */
 export type AnyPrinter = Printer;

@@ -44,6 +44,11 @@ export function tableOf(
   };
 }
 
+/** Whether a table of this kind can be made row by row. */
+export function hasIndependentRows(kind: Pick<Kind, "definition">): boolean {
+  return builtinStrategies[kind.definition ?? ""]?.printer?.comparesRows !== true;
+}
+
 function rowOf({ cells, conditions }: Row, object: KubeObject, { includeObject }: TableFormOptions): TableRow {
   const beside =
     includeObject === "None"

@@ -33,7 +33,7 @@ export const storageClassStrategy = defineStrategy<StorageClass>({
   validate: validateStorageClass,
   validateUpdate: validateStorageClassUpdate,
   warnings: topologyWarnings,
-  printer: storageClassPrinter,
+  printer: { ...storageClassPrinter, comparesRows: true },
 });
 
 function validateStorageClass(entry: StorageClass, problems: Problems): void {
