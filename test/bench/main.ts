@@ -1,4 +1,6 @@
 // `npm run bench -- NAME`: benchmarks are programs that print figures, never tests with a time limit.
+import { delimiter, dirname } from "node:path";
+import { buildEtcd } from "../harness/go-programs.ts";
 import { repeatRuns } from "./repeat-runs.ts";
 
 type Bench = (args: readonly string[]) => Promise<void>;
@@ -99,5 +101,7 @@ if (bench === undefined || !Number.isInteger(runs) || runs < 1 || runs > runsMax
   process.stderr.write(`--runs=N, up to ${runsMax}, repeats it, and ends with the median and range of each figure.\n`);
   process.exit(1);
 }
+// Every benchmark compares with the same release of etcd.
+process.env["PATH"] = [dirname(await buildEtcd()), process.env["PATH"]].join(delimiter);
 if (runs === 1) await (await bench.load())(args);
 else if (!(await repeatRuns([...process.execArgv, import.meta.filename, name, ...args], runs))) process.exitCode = 1;

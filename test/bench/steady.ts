@@ -24,6 +24,13 @@ const flags = {
   seconds: { kind: "int", default: 60, min: 3, max: 3_600, help: "length of the measured load" },
   "warm-up": { kind: "int", default: 10, min: 0, max: 3_600, help: "seconds of the same load before that" },
   "kill-every": { kind: "int", default: 0, min: 0, help: "seconds between kills of the store's leader; 0: none" },
+  apiservers: {
+    kind: "int",
+    default: 1,
+    min: 1,
+    max: 5,
+    help: "Keelson's API servers; the nodes and the generator use the first",
+  },
   search: {
     kind: "bool",
     default: false,
@@ -32,14 +39,14 @@ const flags = {
   ...comparisonFlags,
 } as const satisfies FlagSpec;
 
-type Run = { readonly load: Load; readonly turns: number; readonly portBase: number };
+type Run = { readonly load: Load; readonly turns: number; readonly apiservers: number; readonly portBase: number };
 
 export async function steady(args: readonly string[]): Promise<void> {
   const values = readFlags("steady", flags, args);
   if (values === undefined) return;
   const { nodes, rate, seconds, "cpu-prof": profileTo } = values;
   const load = { nodes, rate, seconds, warmUpSeconds: values["warm-up"], killEverySeconds: values["kill-every"] };
-  const run = { load, turns: values.turns, portBase: values["port-base"] };
+  const run = { load, turns: values.turns, apiservers: values.apiservers, portBase: values["port-base"] };
   const sides = await prepareSides(values.side);
   if (profileTo !== undefined) withProfiler(profileTo);
   if (!values.search) return void (await compare(sides, run));
@@ -55,13 +62,13 @@ export async function steady(args: readonly string[]): Promise<void> {
 }
 
 /** Resolves with whether the medians of every side are within the limits. */
-async function compare(sides: readonly ServerKind[], { load, turns, portBase }: Run): Promise<boolean> {
+async function compare(sides: readonly ServerKind[], { load, turns, apiservers, portBase }: Run): Promise<boolean> {
   const kills = load.killEverySeconds === 0 ? "" : `, the store's leader killed every ${load.killEverySeconds} s`;
   print(`\n${nameOf(load)}, for ${load.seconds} s after ${load.warmUpSeconds} s of warm-up${kills}`);
   const results = await runTurns(steadyLoad(load), {
     sides,
     turns,
-    plane: { storeMembers: 3, portBase },
+    plane: { storeMembers: 3, apiservers, portBase },
     progressOf: (kind, figures) => verdictOf(kind, missedLimits([figures], load)),
   });
   printComparison(results);

@@ -53,7 +53,12 @@ type Order = {
   readonly objects?: boolean;
   readonly requests?: number;
 };
-type Load = Order & { readonly name: string; readonly wanted: string };
+type Load = Order & {
+  readonly name: string;
+  readonly wanted: string;
+  /** Each side first takes this many puts, which are not measured. */
+  readonly putsBefore?: number;
+};
 type Percentiles = Readonly<Record<"p50" | "p99" | "max", number>>;
 
 /** What the Go client prints. Only a load at the fixed rate has latencies, which count from when a put was due. */
@@ -67,13 +72,14 @@ const groups: readonly { readonly valueBytes: number; readonly loads: readonly L
   {
     valueBytes: 512,
     loads: [
-      { name: "put", load: "put", inFlight: 256, wanted: "≥ 1" },
-      { name: "linearizable get", load: "get", inFlight: 256, wanted: "≥ 1.5" },
-      { name: "get, then compare-and-swap", load: "swap", inFlight: 256, wanted: "≥ 1" },
+      { name: "first puts", load: "put", wanted: "" },
+      { name: "put", load: "put", inFlight: 256, wanted: "≥ 2" },
+      { name: "linearizable get", load: "get", inFlight: 256, wanted: "≥ 2" },
+      { name: "get, then compare-and-swap", load: "swap", inFlight: 256, wanted: "≥ 2" },
       { name: "put", load: "put", inFlight: 1, wanted: "≥ 1" },
       { name: "linearizable get", load: "get", inFlight: 1, wanted: "≥ 1" },
-      { name: "put", load: "put", wanted: "" },
-      { name: "page of 500", load: "page", inFlight: 16, wanted: "≥ 1.5" },
+      { name: "later puts", load: "put", putsBefore: 200_000, wanted: "" },
+      { name: "page of 500", load: "page", inFlight: 16, wanted: "≥ 2" },
     ],
   },
   {
@@ -181,6 +187,8 @@ async function measureGroup(
   for (const load of ["fill", "swap"])
     await forEachSide(bench, all, ({ cluster }) => measure(bench, cluster, { load, inFlight: 256, valueBytes }));
   for (const load of loads) {
+    const earlierPuts = { load: "put", inFlight: 250, valueBytes, requests: load.putsBefore ?? 0 };
+    if (earlierPuts.requests > 0) await forEachSide(bench, all, ({ cluster }) => measure(bench, cluster, earlierPuts));
     for (let turn = 0; turn < bench.turns; turn++)
       await forEachSide(bench, turn % 2 === 0 ? all : all.toReversed(), async ({ side, cluster }) => {
         const figures = await measure(bench, cluster, turnOf({ ...load, valueBytes }, cluster));
@@ -216,9 +224,9 @@ function noteTurn(table: ComparisonTable, load: Load, turn: Turn & { readonly si
   if (putMs === undefined || watchMs === undefined)
     return table.note({ name, unit: "/s", digits: 0, wanted: load.wanted }, side, figures);
   const row = (what: string, wanted = ""): Row => ({ name: `${name}: ${what}`, unit: "ms", digits: 1, wanted });
-  table.note(row("p50", "≤ 1.2"), side, { ...figures, figure: putMs.p50 });
+  table.note(row("p50", "≤ 1"), side, { ...figures, figure: putMs.p50 });
   table.note(row("p99", "≤ 1"), side, { figure: putMs.p99 });
-  table.note(row("slowest"), side, { figure: putMs.max });
+  table.note(row("slowest", "≤ 1.5"), side, { figure: putMs.max });
   table.note(row("p50 to a watcher"), side, { figure: watchMs.p50 });
   table.note(row("p99 to a watcher", "≤ 1"), side, { figure: watchMs.p99 });
 }

@@ -7,7 +7,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { must, utf8 } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
-import { buildEtcd } from "../harness/go-programs.ts";
 import { cpuSeconds } from "../harness/process-usage.ts";
 import { median } from "./median.ts";
 import { print } from "./print.ts";
@@ -18,7 +17,7 @@ import { type BenchCluster, type ServerKind, startCluster } from "./store/cluste
 const help = `npm run bench -- wiped-member [FLAGS]
   --gigabytes N     the data, as in "stalls": 100,000 keys of 100 bytes twice, and values of 1, 8 and 500 KB (1)
   --turns N         wipes of each cluster (3)
-  --etcd PROGRAM    by default it is built with Go
+  --etcd PROGRAM    the peer's program (etcd, from PATH)
   --side NAME       run only etcd, or only keelson; --cpu-prof DIR profiles the store's members
   --data-dir DIR    needs about 16 times the data; --port-base N (22840)
 `;
@@ -49,7 +48,7 @@ export async function wipedMember(args: readonly string[]): Promise<void> {
   if (values.help) return void process.stdout.write(help);
   const gigabytes = Number(values.gigabytes);
   const kinds = (["etcd", "keelson"] as const).filter((kind) => kind === (values.side ?? kind));
-  const etcd = kinds.includes("etcd") ? (values.etcd ?? (await buildEtcd())) : undefined;
+  const etcd = kinds.includes("etcd") ? (values.etcd ?? "etcd") : undefined;
   const root = mkdtempSync(join(values["data-dir"], "bench-wiped-"));
   const sides = new Map<ServerKind, Side>();
   try {

@@ -7,6 +7,11 @@ export function cpuSeconds(pid: number): number {
   return parseProcessStat(readFileSync(`/proc/${pid}/stat`, "utf8")).cpuMs / 1_000;
 }
 
+/** The same of its main thread alone, which runs a Node.js program's JavaScript. */
+export function mainThreadSeconds(pid: number): number {
+  return parseProcessStat(readFileSync(`/proc/${pid}/task/${pid}/stat`, "utf8")).cpuMs / 1_000;
+}
+
 export function residentMb(pid: number): number {
   return megabytesIn(`/proc/${pid}/status`, "VmRSS");
 }

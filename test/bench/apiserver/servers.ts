@@ -38,7 +38,7 @@ export async function startServer(
   directory: string,
   portBase: number,
   more: Flags = {},
-  { profileTo, members = 1, tls, etcd }: Pick<ClusterOptions, "profileTo" | "members" | "tls" | "etcd"> = {},
+  { profileTo, members = 1, tls }: Pick<ClusterOptions, "profileTo" | "members" | "tls"> = {},
 ): Promise<BenchServer> {
   mkdirSync(directory, { recursive: true });
   const store = await startCluster({
@@ -47,7 +47,6 @@ export async function startServer(
     portBase,
     members,
     profileTo,
-    etcd,
     ...(tls && { tls }),
   });
   const port = portBase + 10;

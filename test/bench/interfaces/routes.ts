@@ -1,7 +1,6 @@
 // The routes of the Kubernetes API, on our API server and on kube-apiserver. The small input is 500 pods, 500 custom resources,
 // 100 Secrets, 50 Services and 20 RoleBindings.
 import { join } from "node:path";
-import { buildEtcd } from "../../harness/go-programs.ts";
 import type { Answer, ApiClient } from "../apiserver/client.ts";
 import { namespaceOf, namespaces, pod, podStatus } from "../apiserver/objects.ts";
 import { repeat } from "../apiserver/repeat.ts";
@@ -23,8 +22,7 @@ export function routeSubjects(place: Place): readonly (() => Promise<Subject>)[]
 }
 
 async function serverSubject(kind: ServerKind, { directory, portBase }: Place, portOffset: number): Promise<Subject> {
-  const etcd = kind === "kubernetes" ? await buildEtcd() : undefined;
-  const server = await startServer(kind, join(directory, kind), portBase + portOffset, {}, { etcd });
+  const server = await startServer(kind, join(directory, kind), portBase + portOffset);
   const ask: Ask = async (...request) => succeeded(await server.client.ask(...request));
   let units = 0;
   return {

@@ -5,7 +5,6 @@ import { createGrpcClient } from "@keelson/adapters/grpc";
 import { type Init, prefixEnd, utf8 } from "@keelson/base";
 import type { RpcChannel, RpcMethod } from "@keelson/ports";
 import { etcdserverpb, healthpb, v3electionpb, v3lockpb } from "@keelson/wire";
-import { buildEtcd } from "../../harness/go-programs.ts";
 import { type BenchCluster, type ServerKind, startCluster } from "../store/cluster.ts";
 import { fill } from "../store/fill.ts";
 import { clientOperations } from "./store-client.ts";
@@ -29,8 +28,7 @@ export function rpcSubjects(place: Place): readonly (() => Promise<Subject>)[] {
 }
 
 async function storeSubject(kind: ServerKind, { directory, portBase }: Place, portOffset: number): Promise<Subject> {
-  const etcd = kind === "etcd" ? await buildEtcd() : undefined;
-  const cluster = await startCluster({ kind, etcd, directory: join(directory, kind), portBase: portBase + portOffset });
+  const cluster = await startCluster({ kind, directory: join(directory, kind), portBase: portBase + portOffset });
   const endpoint = `127.0.0.1:${(await cluster.leader()).clientPort}`;
   const channel = createGrpcClient().connect(endpoint, undefined);
   const store: Store = { cluster, channel, call: (method, request) => channel.unary(method, request, patient) };

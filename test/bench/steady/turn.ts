@@ -8,6 +8,7 @@ import type { Figures, Scenario } from "../upstream/compare.ts";
 import type { ControlPlane } from "../upstream/control-planes.ts";
 import { startFleet } from "../upstream/fleet.ts";
 import { Generator, onSchedule, sleepUntil, type Span, type Timing } from "./generator.ts";
+import { watchMainThreads } from "./main-threads.ts";
 import { growthOf, judged, percentile } from "./verdict.ts";
 
 export type Load = {
@@ -43,15 +44,16 @@ export function steadyLoad(load: Load): Scenario {
     await sleepUntil(fromMs);
     const stopProfiles = startProfiles(plane.pids);
     using usageLog = new UsageLog(plane.pids, { "simulated nodes": fleet.pid, generator: process.pid });
+    const mainThreads = plane.kind === "keelson" ? watchMainThreads(plane.pids) : () => ({});
     const backlog: number[] = [];
     const [requestsBefore, kills, usage] = await Promise.all([
-      readRequests([client]),
+      readRequests(plane.apiservers),
       killLeaders(plane, load.killEverySeconds, span),
-      sleepUntil(span.untilMs).then(() => usageLog.figures()),
+      sleepUntil(span.untilMs).then(() => ({ ...usageLog.figures(), ...mainThreads() })),
       onSchedule(backlogSamplesPerSecond, span, () => backlog.push(generator.backlog)),
       generating,
     ]);
-    const requests = since(requestsBefore, await readRequests([client]));
+    const requests = since(requestsBefore, await readRequests(plane.apiservers));
     while (generator.backlog > 0 && performance.now() < span.untilMs + drainMs) await sleep(100);
     const latencies = latencyFigures(generator, requests, span);
     const unstarted = generator.backlog;

@@ -3,6 +3,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { must } from "@keelson/base";
 import { storeLeader } from "../store/cluster.ts";
 import { writeCertificates } from "../store/certificates.ts";
 import { clusterPids } from "../cluster/pids.ts";
@@ -12,7 +13,10 @@ import { adminKeys, type ApiClient, connect } from "../apiserver/client.ts";
 import { render, type ServerKind, startServer, stopMs } from "../apiserver/servers.ts";
 
 export type ControlPlane = {
+  readonly kind: ServerKind;
+  /** Of the first API server. */
   readonly client: ApiClient;
+  readonly apiservers: readonly ApiClient[];
   /** Of an administrator. */
   readonly kubeconfig: string;
   /**
@@ -33,6 +37,8 @@ const readyMs = 180_000;
 export type PlaneOptions = {
   /** With this, the store has so many members and mutual TLS on both sides. */
   readonly storeMembers?: number;
+  /** Of Keelson. Upstream has one. */
+  readonly apiservers?: number;
   readonly portBase?: number;
   readonly upFlags?: readonly string[];
   readonly apiserver?: Readonly<Record<string, string | number>>;
@@ -56,15 +62,17 @@ export async function startControlPlane(kind: ServerKind, options: PlaneOptions 
 }
 
 async function startKeelson(options: PlaneOptions): Promise<ControlPlane> {
-  const { portBase = usualPortBase, storeMembers = 1, upFlags = [] } = options;
-  const flags = { "port-base": portBase, runtime: "hollow", nodes: 0, "store-members": storeMembers };
+  const { portBase = usualPortBase, storeMembers = 1, apiservers = 1, upFlags = [] } = options;
+  const flags = { "port-base": portBase, runtime: "hollow", nodes: 0, "store-members": storeMembers, apiservers };
   const cluster = await startLocalCluster(["--small", ...render(flags), ...upFlags]);
   const { dataDir, report } = cluster;
-  const client = connect(report.apiservers[0] ?? "", adminKeys(dataDir));
+  const clients = report.apiservers.map((url) => connect(url, adminKeys(dataDir)));
   const { ca = "", cert = "", key = "", endpoints } = report.store;
   const members = endpoints.map((url, i) => ({ name: `store-${i + 1}`, clientPort: Number(new URL(url).port) }));
   return {
-    client,
+    kind: "keelson",
+    client: must(clients[0], "it has an API server"),
+    apiservers: clients,
     kubeconfig: report.kubeconfig ?? "",
     pids: () => clusterPids(dataDir),
     // `keelson status` and `keelson kill` would take half a second of CPU time each from the cluster.
@@ -75,7 +83,7 @@ async function startKeelson(options: PlaneOptions): Promise<ControlPlane> {
       process.kill(pid, "SIGKILL");
     },
     stop: async () => {
-      client.close();
+      for (const client of clients) client.close();
       await cluster.remove();
     },
   };
@@ -120,7 +128,9 @@ async function startUpstream(options: PlaneOptions): Promise<ControlPlane> {
     return [name, child];
   });
   return {
+    kind: "kubernetes",
     client: server.client,
+    apiservers: [server.client],
     kubeconfig,
     pids: () =>
       new Map([
