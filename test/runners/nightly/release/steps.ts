@@ -19,6 +19,7 @@ const chaosScenarios = [
   "disk-full",
   "fsync-error",
   "power-loss",
+  "file-damage",
   "nats-kill-all",
 ];
 
@@ -65,6 +66,7 @@ export function releaseSteps(version: string): readonly ReleaseStep[] {
         ["test/ledger/main.ts", "client-go", `--seed=${seed}`, "--faults=20"],
       ],
     },
+    { name: "failover", commands: ({ seed }) => [["chaos/run.ts", `--seed=${seed}`, "failover"]] },
     {
       name: "application",
       commands: ({ seed }) => [["chaos/run.ts", `--seed=${seed}`, "--faults=4", "application-power-cuts"]],
