@@ -264,7 +264,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "!parts.raft.isApplyingUnstable || parts.wal.whenDurable()",
     replace: "true",
     narrow: { faults: ["kill", "slow-disk", "stalled-disk"], faultEveryMs: 300 },
-    seed: 1,
+    seed: 2,
   },
   {
     name: "forwarded-twice",
