@@ -7,7 +7,8 @@ export function withField(object: JsonObject, path: readonly string[], value: Js
   if (value === undefined && fieldAt(object, ...path) === undefined) return object;
   const inner = rest.length === 0 ? value : withField(objectAt(object, name), rest, value);
   if (inner !== undefined) return { ...object, [name]: inner };
-  return Object.fromEntries(Object.entries(object).filter(([field]) => field !== name));
+  const { [name]: _removed, ...others } = object;
+  return others;
 }
 
 export function withoutFields(object: JsonObject, paths: readonly (readonly string[])[]): JsonObject {
@@ -25,7 +26,8 @@ export function mapTexts(value: JsonValue | undefined, replace: (text: string) =
   if (typeof value !== "object" || value === null) return value;
   // Most objects stay as they are, and a feed passes every one through here, so nothing is copied before a text changes.
   let copy: JsonValue | undefined;
-  for (const [name, inner] of Object.entries<JsonValue | undefined>(value as JsonObject)) {
+  for (const name of isJsonObject(value) ? Object.keys(value) : value.keys()) {
+    const inner = (value as JsonObject)[name];
     const mapped = mapTexts(inner, replace);
     if (Object.is(mapped, inner)) continue;
     copy ??= isJsonObject(value) ? { ...value } : [...value];
