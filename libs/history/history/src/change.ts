@@ -2,13 +2,11 @@
 import { type JsonObject, textAt } from "@keelson/api";
 import type { AuthorSource } from "@keelson/etcd-client";
 import { displayName, type ObjectRef } from "@keelson/findings/object-ref";
+import { attributionOf } from "./attribution.ts";
 import { toolOf } from "./cause.ts";
 import { describeChange } from "./describe-change.ts";
-import { fieldChanges } from "./diff/field-changes.ts";
 import { describeOrigin } from "./gitops/describe.ts";
-import { gitOpsOriginOf } from "./gitops/origin.ts";
 import type { GitOpsOrigin } from "./gitops/tool.ts";
-import { whyLost } from "./lost-version.ts";
 import { type Versions, withoutBookkeeping } from "./presentation.ts";
 import type { LoadedChange, Reader } from "./reader.ts";
 import type { ChangeType } from "./revision-index.ts";
@@ -74,20 +72,12 @@ export const fieldsMax = 50;
 export async function changeOf(reader: Reader, loaded: LoadedChange, options: ChangeOptions = {}): Promise<Change> {
   const { row, cause } = loaded;
   const versions = await reader.present(row.ref, loaded);
-  const { before, after } = tidy(versions, { hasStatus: row.type === "update" });
-  const { text, isReport } = describeChange(versions.before, versions.after);
-  const isComparable = row.type === "update" && (whyLost(versions.before) ?? whyLost(versions.after)) === undefined;
-  const fields = isComparable ? fieldChanges(before, after).map(({ path }) => path) : [];
-  const isEviction = cause.subresource === "eviction" && /^(?:deleted|requested its deletion)$/.test(text);
-  const gitOps = await gitOpsOriginOf(reader, loaded);
+  const { text, isReport, fields: changed } = describeChange(versions.before, versions.after);
+  const fields = row.type === "update" ? changed : [];
+  const { gitOps, because, parent: stated, isEviction } = await attributionOf(reader, loaded);
   const tool = gitOps !== undefined ? describeOrigin(gitOps) : row.isByComponent ? "" : toolOf(cause);
   const chart = toolOf(cause) === "Helm" ? chartOf(versions.after ?? versions.before) : "";
   const user = row.user === "" ? "(store)" : row.user;
-  const parent = reader.index.parentOf(row);
-  // A reason can name the object that the writer reacted to.
-  const isCauseVisible =
-    cause.parent === undefined || (await (parent === undefined ? reader.mayReadEverything() : reader.maySee(parent)));
-  const stated = isCauseVisible && parent !== undefined ? parent.revision : undefined;
   const revision = stated ?? options.inferred;
   const { authorFrom } = cause;
   const mark = authorFrom === "managedFields" || authorFrom === "context" ? " (inferred)" : "";
@@ -112,9 +102,9 @@ export async function changeOf(reader: Reader, loaded: LoadedChange, options: Ch
     // Anybody can write the annotations in which controllers count.
     isReport: isReport && (row.isByComponent || fields.every((path) => /^status\b/.test(path))),
     fields: fields.slice(0, fieldsMax),
-    because: isCauseVisible ? (cause.why ?? (isEviction ? (cause.command ?? "") : changeCauseOf(versions))) : "",
+    because,
     cause: revision === undefined ? undefined : { revision, link },
-    ...(options.hasPatch === true ? { before, after } : {}),
+    ...(options.hasPatch === true ? tidy(versions, { hasStatus: row.type === "update" }) : {}),
   };
 }
 
@@ -130,11 +120,4 @@ export function plainRef({ group, resource, namespace, name }: ObjectRef): Objec
 /** Charts from before Helm 3 use the second label. */
 function chartOf(object: JsonObject | undefined): string {
   return textAt(object, "metadata", "labels", "helm.sh/chart") || textAt(object, "metadata", "labels", "chart");
-}
-
-/** The annotation in which people record a reason, if this change set it. */
-function changeCauseOf({ before, after }: Versions): string {
-  const read = (object: JsonObject | undefined): string =>
-    textAt(object, "metadata", "annotations", "kubernetes.io/change-cause");
-  return read(after) === read(before) ? "" : read(after);
 }

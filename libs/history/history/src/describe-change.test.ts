@@ -42,6 +42,9 @@ test.each([
     pod({ containers: [{ name: "c", image: "a:1" }] }),
     pod({ containers: [{ name: "c", image: "a:2" }] }),
   ],
+  ["added spec.tolerations", pod({}), pod({ tolerations: [{ operator: "Exists" }] })],
+  ["changed spec.args", pod({ args: ["a"] }), pod({ args: ["b"] })],
+  ["set spec.affinity to {}", pod({}), pod({ affinity: {} })],
   ["reordered a list", pod({ env: [{ name: "a" }, { name: "b" }] }), pod({ env: [{ name: "b" }, { name: "a" }] })],
   ["updated it without changes", pod({}), pod({})],
 ])("%s", (expected, before, after) => {

@@ -21,19 +21,27 @@ export type ChangeText = {
   readonly text: string;
   /** True when only counts and conditions changed. */
   readonly isReport: boolean;
+  /** The paths of the changed fields; none unless both versions are there to compare. */
+  readonly fields: readonly string[];
 };
+
+type Summary = Omit<ChangeText, "fields">;
 
 /** `before` is undefined for a creation, and `after` for a deletion. */
 export function describeChange(before: JsonObject | undefined, after: JsonObject | undefined): ChangeText {
-  if (before === undefined) return notable("created");
-  if (after === undefined) return notable("deleted");
+  if (before === undefined) return uncompared("created");
+  if (after === undefined) return uncompared("deleted");
   const [lostBefore, lostAfter] = [whyLost(before), whyLost(after)];
-  if (lostBefore === "erased") return notable("changed it (the earlier contents are erased)");
-  if (lostBefore !== undefined) return notable(`changed it (the earlier contents ${lostText[lostBefore]})`);
-  if (lostAfter !== undefined) return notable(`changed it (the new contents ${lostText[lostAfter]})`);
-  if (isTerminating(after) && !isTerminating(before)) return notable("requested its deletion");
+  if (lostBefore === "erased") return uncompared("changed it (the earlier contents are erased)");
+  if (lostBefore !== undefined) return uncompared(`changed it (the earlier contents ${lostText[lostBefore]})`);
+  if (lostAfter !== undefined) return uncompared(`changed it (the new contents ${lostText[lostAfter]})`);
   const [old, now] = [withoutBookkeeping(before, { hasStatus: true }), withoutBookkeeping(after, { hasStatus: true })];
   const changes = fieldChanges(old, now);
+  return { ...describeUpdate(old, now, changes), fields: changes.map(({ path }) => path) };
+}
+
+function describeUpdate(before: JsonObject, after: JsonObject, changes: readonly FieldChange[]): Summary {
+  if (isTerminating(after) && !isTerminating(before)) return notable("requested its deletion");
   const edits = changes.filter(({ path }) => !/^status\b/.test(path));
   const [only, ...others] = edits;
   const known = others.length === 0 ? knownEdit(only) : undefined;
@@ -42,14 +50,17 @@ export function describeChange(before: JsonObject | undefined, after: JsonObject
   const states = [unschedulable, waiting, phase, ready].flatMap((describe) => describe(before, after) ?? []);
   if (states.length > 0) return notable(states.join(", "));
   if (changes.length > 0) return { text: listFields(changes), isReport: true };
-  return jsonEqual(old, now) ? { text: "updated it without changes", isReport: true } : notable("reordered a list");
+  return jsonEqual(before, after)
+    ? { text: "updated it without changes", isReport: true }
+    : notable("reordered a list");
 }
 
 /** Annotations in which controllers count, and those in which a Keelson node reports on itself. */
 const counters =
   /^metadata\.annotations\["(?:(?:deployment|endpoints)\.kubernetes\.io\/|keelson\.dev\/(?:machine-report|fence-))/;
 
-const notable = (text: string): ChangeText => ({ text, isReport: false });
+const notable = (text: string): Summary => ({ text, isReport: false });
+const uncompared = (text: string): ChangeText => ({ ...notable(text), fields: [] });
 
 function knownEdit(change: FieldChange | undefined): string | undefined {
   const [before, after] = [textAt(change?.before), textAt(change?.after)];
@@ -76,6 +87,9 @@ function listFields(changes: readonly FieldChange[]): string {
 /** Undefined unless the value fits in a sentence. */
 function shortValue(value: JsonValue | undefined): string | undefined {
   if (value === undefined || (typeof value === "string" && value.startsWith("(hidden"))) return undefined;
+  // In YAML, each field or item begins a line or has a colon. Formatting a large value only to find that out is slow.
+  if (typeof value === "object" && value !== null && Object.values(value).some((inner) => inner !== undefined))
+    return undefined;
   const text = typeof value === "string" && value !== "" ? value : formatYaml(value).trim();
   return text.length > valueLengthMax || /\n|: |^- /.test(text) ? undefined : text;
 }

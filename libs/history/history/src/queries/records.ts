@@ -2,7 +2,8 @@
 import type { JsonObject } from "@keelson/api";
 import type { WriteCause } from "@keelson/etcd-client";
 import type { ObjectRef } from "@keelson/findings/object-ref";
-import { changeOf } from "../change.ts";
+import { attributionOf } from "../attribution.ts";
+import { plainRef } from "../change.ts";
 import { isLease } from "../heartbeats.ts";
 import type { Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
@@ -30,9 +31,11 @@ export function records(
     throw withheldError("this range of changes");
   };
   return fillPage(reader, { rows, isWanted, limit: query.limit, onWithheld }, async (loaded) => {
-    const { revision, ref, because, cause: parent } = await changeOf(reader, loaded);
+    const { revision } = loaded.row;
+    const ref = plainRef(loaded.row.ref);
+    const { because, parent } = await attributionOf(reader, loaded);
     const { parent: _parent, why: _why, ...rest } = loaded.cause;
-    const cause = { ...rest, ...(because === "" ? {} : { why: because }), ...(parent && { parent: parent.revision }) };
+    const cause = { ...rest, ...(because === "" ? {} : { why: because }), ...(parent === undefined ? {} : { parent }) };
     const stored = loaded.after && (await storedObject(reader.at(revision), { ref, object: loaded.after }));
     return { revision, ref, cause, ...stored };
   });
