@@ -17,6 +17,8 @@ import { objectIn } from "./json-line.ts";
 const format = "keelson-history";
 /** A file is held in memory while it is open. */
 const exportBytesMax = 1024 ** 3;
+/** Lines are compressed together, because each write to gzip is a round trip to the thread pool. */
+const chunkLengthMin = 256 * 1024;
 
 const exportKind: OutputKind = { name: "a file of keelson export", matches: beginsAsExport };
 
@@ -27,19 +29,23 @@ export async function writeExport(
   entries: AsyncIterable<StoredObject | ChangeRecord>,
   recording?: RecordingStatus,
 ): Promise<void> {
-  async function* lines(): AsyncIterable<string> {
+  async function* chunks(): AsyncIterable<string> {
     let bytes = 0;
-    yield `${JSON.stringify({ format, version: 1, revision, recording })}\n`;
+    let chunk = `${JSON.stringify({ format, version: 1, revision, recording })}\n`;
     for await (const entry of entries) {
       const line = `${JSON.stringify(entry)}\n`;
       if ((bytes += line.length) > exportBytesMax) throw tooLarge();
-      yield line;
+      chunk += line;
+      if (chunk.length < chunkLengthMin) continue;
+      yield chunk;
+      chunk = "";
     }
+    yield chunk;
   }
   requireReplaceable(path, exportKind);
   const partial = `${path}.${process.pid}.partial`;
   try {
-    await pipeline(lines(), createGzip(), createWriteStream(partial, { mode: 0o600, flags: "wx" }));
+    await pipeline(chunks(), createGzip(), createWriteStream(partial, { mode: 0o600, flags: "wx" }));
     renameDurably(partial, path);
   } catch (error) {
     rmSync(partial, { force: true });
