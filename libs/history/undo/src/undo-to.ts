@@ -8,6 +8,7 @@ import {
   isResource,
   isRoutine,
   keyOfRef,
+  type LoadedChange,
   loadSpans,
   type ObjectRef,
   type Reader,
@@ -48,7 +49,16 @@ export async function planUndoTo(
     rows.filter((row) => !row.isStatus && (isTarget(row.ref) || !isRoutine(row.ref))),
   );
   if (spans.length > undoObjectsMax) throw tooLarge();
-  for (const { ref, before, after } of await loadSpans(reader, spans, range)) {
+  const ends = await loadSpans(reader, spans, range);
+  const isToDelete = ({ ref, before, after }: (typeof ends)[number]): boolean =>
+    after !== undefined &&
+    (before === undefined || isTerminating(before)) &&
+    (isTarget(ref) || !(isDerived(ref, after) || isDefaultAccount(ref)));
+  const creations = await creationsOf(
+    reader,
+    ends.filter(isToDelete).map(({ ref }) => ref),
+  );
+  for (const { ref, before, after } of ends) {
     const earlier = isTerminating(before) ? undefined : before;
     const isSame = uidOf(earlier) === uidOf(after);
     if (!isTarget(ref) && isDerived(ref, earlier ?? after ?? {})) {
@@ -58,7 +68,8 @@ export async function planUndoTo(
     if (!isTarget(ref) && earlier === undefined && isDefaultAccount(ref)) continue;
     if (!isSame && runsOnce(ref) && hasHookAnnotation(after)) noteHook(planner, ref);
     if (earlier === undefined) {
-      if (after !== undefined) await deleteAsNew(planner, { ref, object: after }, revision);
+      if (after !== undefined)
+        deleteAsNew(planner, { ref, object: after }, { revision, creation: creations.get(keyOfRef(ref)) });
     } else if (after === undefined || isTerminating(after)) await planner.restore(ref, earlier);
     else if (!isSame && runsOnce(ref) && (await wasCreatedByUndo(planner, ref))) await planner.restore(ref, earlier);
     else if (!isSame && runsOnce(ref))
@@ -84,11 +95,18 @@ async function requireKnown(reader: Reader, target: ObjectRef): Promise<void> {
   throw new AppError("history.not-found", `there is no ${displayName(target)}${where}, now or in the history`);
 }
 
-async function deleteAsNew(planner: Planner, { ref, object }: Found, revision: number): Promise<void> {
-  const { reader } = planner;
-  const creation = reader.changesOf(keyOfRef(ref)).find(({ type }) => type === "create");
-  const [loaded] = await reader.load(creation === undefined ? [] : [creation]);
-  checkFoundCreation(planner, loaded);
-  const by = loaded === undefined ? "" : `: ${loaded.row.user} created it in revision ${loaded.row.revision}`;
+/** The latest creation of each object, by key, unless the caller may not see it. They are read in batches. */
+async function creationsOf(reader: Reader, refs: readonly ObjectRef[]): Promise<ReadonlyMap<string, LoadedChange>> {
+  const rows = refs.flatMap((ref) => reader.changesOf(keyOfRef(ref)).find(({ type }) => type === "create") ?? []);
+  return new Map((await reader.load(rows)).map((creation) => [creation.row.key, creation]));
+}
+
+function deleteAsNew(
+  planner: Planner,
+  { ref, object }: Found,
+  { revision, creation }: { readonly revision: number; readonly creation: LoadedChange | undefined },
+): void {
+  checkFoundCreation(planner, creation);
+  const by = creation === undefined ? "" : `: ${creation.row.user} created it in revision ${creation.row.revision}`;
   planner.delete(ref, object, { why: `it did not exist at revision ${revision}${by}` });
 }

@@ -1,9 +1,10 @@
 // Tests what an undo plan destroys, refuses and restores. No controller runs here: test/judges/history/twins has them all.
 import { textAt } from "@keelson/api";
+import { must } from "@keelson/base";
 import { withField } from "@keelson/history";
 import { createVirtualClock } from "@keelson/sim";
 import { applyUndo, executeUndo, type UndoClient, type UndoPlan } from "@keelson/undo";
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { define, definitionOf } from "../testing/definitions.ts";
 import { askHistory, undo, undoClientOf } from "../testing/history-client.ts";
 import {
@@ -403,4 +404,18 @@ it("a return to an earlier time leaves another run of a Job as it is, and restor
   const { notes } = await undo(test, `object=ns/default&to=${then}`, "1");
   expect(notes.map(({ type }) => type)).toEqual(["hook", "exists-again"]);
   expect((await read(`${core("configmaps")}/m`)).data).toEqual({ v: "1" });
+});
+
+it("a return to an earlier time reads the creations of new objects together", async () => {
+  const start = await create(core("configmaps"), "old", {});
+  const revisions = vi.spyOn(must(test.store.history, "the memory store has a history"), "revisions");
+  const readsWith = async (names: readonly string[]): Promise<number> => {
+    for (const name of names) await create(core("configmaps"), name, {});
+    revisions.mockClear();
+    const { steps } = await askHistory<UndoPlan>(test, `undoplans?object=namespace/default&to=${start}`);
+    expect(steps.map(({ ref }) => ref.name)).toEqual(expect.arrayContaining([...names]));
+    return revisions.mock.calls.length;
+  };
+  const forOne = await readsWith(["first"]);
+  expect(await readsWith(Array.from({ length: 20 }, (_, i) => `new-${i}`))).toBeLessThanOrEqual(forOne);
 });
