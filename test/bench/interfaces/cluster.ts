@@ -94,14 +94,16 @@ function historyOperations(api: ApiClient): readonly Operation[] {
     "states?until=now",
     "records?since=start",
     "retention?",
-    "problems?",
-    "incidents?",
     "tags?",
   ];
-  return paths.map((path) => ({
+  const route = (path: string, scope: string): Operation => ({
     name: `history: ${path.replace(/\?$/, "")}`,
-    call: () => repeat(1, () => api.ask("GET", `/apis/history.keelson.io/v1/${path}&namespace=shop`)),
-  }));
+    call: () => repeat(1, () => api.ask("GET", `/apis/history.keelson.io/v1/${path}${scope}`)),
+  });
+  return [
+    ...paths.map((path) => route(path, "&namespace=shop")),
+    ...["problems", "incidents"].map((path) => route(path, "")),
+  ];
 }
 
 async function readSnapshot(kubeconfig: string): Promise<void> {
