@@ -26,7 +26,7 @@ export function parseExactJson(text: string): unknown {
 }
 
 /** May also match inside a string, which only costs time. */
-const longNumber = /(?:^|[\s:,[-])\d{16}/;
+const longNumber = /(?:^|[\s:,[])-?\d{16}/;
 
 /**
  * JSON.stringify throws on a bigint unless it has `toJSON`, the language's hook for this purpose. Objects are serialized
