@@ -7,6 +7,6 @@ export type { Entry, HardState, LogPosition, SnapshotMark } from "./entry.ts";
 export { entryBytes } from "./entry.ts";
 export type { Message } from "./messages.ts";
 export { hasQuorum } from "./quorum.ts";
-export type { RaftOptions } from "./raft.ts";
+export type { RaftOptions } from "./create-core.ts";
 export type { RaftView } from "./view.ts";
 export { Raft } from "./raft.ts";

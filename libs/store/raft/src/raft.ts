@@ -1,26 +1,16 @@
 // One member of a Raft group as a pure, synchronous state machine. Its inputs are messages, ticks, proposals, reads,
 // and acknowledgements from the disk and the state machine. Its output is the ordered list from `takeEffects()`. It has
 // no clock, no I/O and no randomness except the given Prng. The driver in libs/store/replication is its only caller.
-import { assert, Deque, must, type Prng, unreachable } from "@keelson/base";
-import { confChangeProblem, type ConfState, isLearner, isVoter } from "./conf-change.ts";
-import {
-  becomeFollower,
-  type Core,
-  promotable,
-  quorumActive,
-  type RaftTiming,
-  resetElectionTimer,
-  send,
-  stepDown,
-  termAtStart,
-} from "./core.ts";
+import { assert, must, unreachable } from "@keelson/base";
+import { confChangeProblem, isLearner, isVoter } from "./conf-change.ts";
+import { becomeFollower, type Core, promotable, quorumActive, send, stepDown } from "./core.ts";
+import { createCore, type RaftOptions } from "./create-core.ts";
 import type { Effect } from "./effects.ts";
 import { campaign, hasLiveLeader, onPeerGone, onVoteRequest, onVoteResponse } from "./election.ts";
 import { quietTicks, tickElection, tickLeader } from "./election.ts";
-import { type Entry, entryBytes, type HardState, type LogPosition, type Proposal, type SnapshotMark } from "./entry.ts";
+import { type Entry, entryBytes, type Proposal, type SnapshotMark } from "./entry.ts";
 import { onSnapshotInstalled, onSnapshotSent, onSnapshotOffer, wantedAfter } from "./snapshots.ts";
 import { learnerReadyFraction, uncommittedBytesMax } from "./limits.ts";
-import { RaftLog } from "./log.ts";
 import { hasQuorum, quorumIndex } from "./quorum.ts";
 import type { MemberId } from "./member-id.ts";
 import { applyMembership, leaveJointWhenDue, membershipBusy } from "./membership.ts";
@@ -40,21 +30,6 @@ import {
 import { committedAfter, takeEffects } from "./take-effects.ts";
 import type { RaftView } from "./view.ts";
 
-export interface RaftOptions {
-  readonly id: MemberId;
-  readonly timing: RaftTiming;
-  readonly prng: Prng;
-  /** Configuration as of `applied`. */
-  readonly conf: ConfState;
-  /** Membership entries up to this index are already reflected in `conf`, even if unapplied. Default: `applied`. */
-  readonly confIndex?: number;
-  readonly hardState: HardState;
-  /** Position before the first of `entries`. */
-  readonly snapshot: LogPosition;
-  readonly entries: readonly Entry[];
-  readonly applied: number;
-}
-
 export type ProposeResult =
   | { readonly kind: "appended"; readonly index: number; readonly term: number }
   | { readonly kind: "not-leader"; readonly leader: MemberId | undefined }
@@ -72,45 +47,7 @@ export class Raft {
   constructor(options: RaftOptions) {
     assert(options.id !== 0n, "a member id is not zero");
     this.#confIndex = options.confIndex ?? options.applied;
-    const log = new RaftLog(options);
-    this.#core = {
-      id: options.id,
-      timing: options.timing,
-      prng: options.prng.fork("raft"),
-      log,
-      ...termAtStart(options.hardState, log),
-      role: "follower",
-      leader: undefined,
-      conf: options.conf,
-      now: 0,
-      electionElapsed: 0,
-      electionTimeout: 0,
-      patience: 1,
-      heartbeatElapsed: 0,
-      appendedAtTick: 0,
-      successionIn: undefined,
-      withdrewInTerm: undefined,
-      votes: new Map(),
-      progress: new Map(),
-      uncommittedBytes: 0,
-      transferee: undefined,
-      transferElapsed: 0,
-      pendingConfIndex: 0,
-      readRound: 0,
-      waitingReads: [],
-      currentRound: undefined,
-      installing: undefined,
-      outbox: [],
-      outboxAfterPersist: [],
-      effects: [],
-      persisting: new Deque(),
-      persistedHardState: options.hardState,
-      nextAck: 1,
-      installed: undefined,
-      applying: log.applied,
-      mayApplyUnstable: false,
-    };
-    resetElectionTimer(this.#core);
+    this.#core = createCore(options);
   }
 
   view(): RaftView {

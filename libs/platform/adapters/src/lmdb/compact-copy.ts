@@ -4,19 +4,46 @@
 import { mkdirSync, renameSync, rmSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { AppError } from "@keelson/base";
 import { syncDirectorySync } from "../node/directories.ts";
 import type { Change } from "./change-layer.ts";
 import type { CheckedDatabase } from "./checked-database.ts";
 import { defragmentFolder, hasChecksumMark } from "./checksum-mark.ts";
-import { databaseBytes, openRoot, openTree, type Tree } from "./environment.ts";
+import { databaseBytes, openRoot, openTree, reasonOf, type Tree } from "./environment.ts";
 import { FileReserve } from "./file-reserve.ts";
 import { commitSpareBytes, copyBytesMax, copyRowsMax } from "./limits.ts";
 import type { StoredTree } from "./pages/stored-tree.ts";
 
 const copyDirectory = (directory: string): string => join(defragmentFolder(directory), "copy");
 
-/** Writes and syncs a copy of `source`, which must not change meanwhile. `check` may throw to abandon it. */
-export async function writeCompactCopy(source: CheckedDatabase, directory: string, check: () => void): Promise<void> {
+export type CopyConditions = {
+  readonly roomBytes: () => number;
+  /** Called before each step. It may throw to abandon the copy. */
+  readonly check: () => void;
+};
+
+/** Writes and syncs a copy of `source`, which must not change meanwhile. Resolves with the failure, if any, and then leaves no copy. */
+export async function copyIfItFits(
+  source: CheckedDatabase,
+  directory: string,
+  { roomBytes, check }: CopyConditions,
+): Promise<AppError | undefined> {
+  const { usedBytes } = source;
+  const stepBytes = 2 * Math.min(usedBytes, copyBytesMax) + commitSpareBytes;
+  try {
+    if (roomBytes() < usedBytes + stepBytes) throw new Error("the disk has no space for a copy");
+    await writeCompactCopy(source, directory, () => {
+      check();
+      if (roomBytes() < stepBytes) throw new Error("the disk is full");
+    });
+    return undefined;
+  } catch (error) {
+    await abandonCompactCopy(directory);
+    return new AppError("storage.defragment-failed", `cannot defragment: ${await reasonOf(error)}`, { cause: error });
+  }
+}
+
+async function writeCompactCopy(source: CheckedDatabase, directory: string, check: () => void): Promise<void> {
   mkdirSync(copyDirectory(directory), { recursive: true });
   const copy = openRoot(copyDirectory(directory));
   const reserve = new FileReserve(copyDirectory(directory));
@@ -63,7 +90,7 @@ export function installCompactCopy(directory: string): void {
 }
 
 /** Removes an unfinished copy without blocking the event loop, because freeing gigabytes can take seconds. */
-export function abandonCompactCopy(directory: string): Promise<void> {
+function abandonCompactCopy(directory: string): Promise<void> {
   return rm(copyDirectory(directory), { recursive: true, force: true });
 }
 

@@ -21,7 +21,7 @@ import { diskSpace } from "../node/free-space.ts";
 import { CheckedDatabase } from "./checked-database.ts";
 import { hasChecksumMark, setChecksumMark } from "./checksum-mark.ts";
 import { CommitSchedule } from "./commit-schedule.ts";
-import { abandonCompactCopy, installCompactCopy, removeCompactCopy, writeCompactCopy } from "./compact-copy.ts";
+import { copyIfItFits, installCompactCopy, removeCompactCopy } from "./compact-copy.ts";
 import { databaseBytes, pageBytesOf, reasonOf, type Root } from "./environment.ts";
 import { FileReserve } from "./file-reserve.ts";
 import { inSteps } from "./in-steps.ts";
@@ -29,7 +29,6 @@ import {
   backlogBytesMax,
   commitRoomShare,
   commitSpareBytes,
-  copyBytesMax,
   criticalPressureBytes,
   criticalRoomShare,
   defragmentBacklogBytesMax,
@@ -420,20 +419,15 @@ class LmdbStorage implements OrderedStorage {
   async #moveToCompactCopy(): Promise<AppError | undefined> {
     const old = this.#database;
     await old.root.flushed;
-    const stepBytes = 2 * Math.min(this.#tableSizes.usedBytes, copyBytesMax) + commitSpareBytes;
-    try {
-      if (this.files.roomBytes < this.#tableSizes.usedBytes + stepBytes)
-        throw new Error("the disk has no space for a copy");
-      await writeCompactCopy(old, this.#directory, () => {
+    const failure = await copyIfItFits(old, this.#directory, {
+      roomBytes: () => this.files.roomBytes,
+      check: () => {
         if (this.#closing) throw new Error("the storage is closing");
-        if (this.files.roomBytes < stepBytes) throw new Error("the disk is full");
         if (this.#waiting > defragmentBacklogBytesMax || this.#open.rows > defragmentBacklogRowsMax)
           throw new Error("too much was written meanwhile");
-      });
-    } catch (error) {
-      await abandonCompactCopy(this.#directory);
-      return new AppError("storage.defragment-failed", `cannot defragment: ${await reasonOf(error)}`, { cause: error });
-    }
+      },
+    });
+    if (failure !== undefined) return failure;
     // The last close of the replaced file frees its blocks, which can take seconds. That must be this handle's, in the
     // thread pool, and not lmdb's, on the event loop.
     const replaced = await open(join(this.#directory, "data.mdb"), "r");
