@@ -157,15 +157,19 @@ export function eventCountAt(bytes: Uint8Array, record: number): number {
   return readU32(bytes, record + 16);
 }
 
-/** The record at `offset`, decoded. `whole` resolves references. */
+/** The record at `offset`, decoded. `whole` resolves references. Without `readsPrevious`, no event has `prevKvBytes`. */
 export function decodeRecord(
   bytes: Uint8Array,
   offset: number,
   whole: (stored: Uint8Array) => Uint8Array,
+  { readsPrevious = true }: { readonly readsPrevious?: boolean } = {},
 ): RevisionRecord {
   const cursor = new EventCursor(bytes, offset + recordHeadBytes);
   const events: StoredEvent[] = [];
-  for (let left = eventCountAt(bytes, offset); left > 0; left--) events.push(decodeEvent(cursor.advance(), whole));
+  for (let left = eventCountAt(bytes, offset); left > 0; left--) {
+    const { deleted, kv } = cursor.advance();
+    events.push(decodeEvent({ deleted, kv, previous: readsPrevious ? cursor.previous : undefined }, whole));
+  }
   const trailer = new ByteReader(bytes, cursor.at, offset + readU32(bytes, offset));
   const { term, cause, previous } = decodeTrailer(trailer);
   assert(trailer.done, "a record has its declared length", { offset });

@@ -136,6 +136,21 @@ beforeEach(() => {
 });
 
 describe("recent revisions", () => {
+  it("have previous values only while a watcher needs them, and a later one gets the others from the store", async () => {
+    const slow = bench.client();
+    slow.create(prefix("a"));
+    slow.block();
+    for (const value of ["one", "two", "three"]) bench.put("a/1", value);
+    const late = bench.client();
+    late.create({ ...prefix("a"), startRevision: 3, prevKv: true });
+    bench.put("a/1", "four");
+    await bench.settle();
+    const hasPrevious = bench.hub.recent.read(3, 10)?.map(({ events }) => events[0]?.prevKvBytes !== undefined);
+    expect(hasPrevious).toEqual([false, false, true]);
+    const previous = late.responses.flatMap(({ events }) => events.map(({ prevKv }) => prevKv && text(prevKv.value)));
+    expect(previous).toEqual(["one", "two", "three"]);
+  });
+
   it("stay in memory only while a watcher is behind", async () => {
     const kept = (from: number) => bench.hub.recent.read(from, 10)?.map(({ revision }) => revision);
     const client = bench.client();

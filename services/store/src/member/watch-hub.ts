@@ -61,6 +61,10 @@ export class WatchHub {
   readonly owingProgress = new Set<WatchStream>();
   readonly eventsSent: Counter;
   watcherCount = 0;
+  /** The watchers that have asked for previous values. */
+  prevKvWatcherCount = 0;
+  /** The last revision that was read without its previous values. */
+  #withoutPrevious = 0;
   /** The last revision offered to the watchers at the head. */
   #published: number;
 
@@ -90,6 +94,11 @@ export class WatchHub {
     const stream = new WatchStream(this, sink);
     this.streams.add(stream);
     return stream;
+  }
+
+  /** The watcher's next revisions, if `recent` has them with all that it needs. */
+  readRecent({ next, selection }: Watcher, limit: number): RevisionRecord[] | undefined {
+    return selection.prevKv && next <= this.#withoutPrevious ? undefined : this.recent.read(next, limit);
   }
 
   /** Hands applied revisions to all watchers at the head. Called in the same turn in which they were applied. */
@@ -130,10 +139,15 @@ export class WatchHub {
     this.#dispatch(records);
   }
 
-  /** Undefined if it has several pages, or a damaged value. Most watchers do not ask for the previous values. */
+  /**
+   * Undefined if it has several pages, or a damaged value. Previous values are read only if a watcher needs them: they lie in
+   * old files, so each may take a read from the disk, for which every request would wait.
+   */
   #readWhole(stored: StoredRevision): RevisionRecord | undefined {
+    const readsPrevious = this.prevKvWatcherCount > 0;
+    if (!readsPrevious) this.#withoutPrevious = stored.revision;
     try {
-      return stored.readSinglePage();
+      return stored.readSinglePage({ readsPrevious });
     } catch (error) {
       if (this.options.valueRepairs?.claim(error) === undefined) throw error;
       return undefined;

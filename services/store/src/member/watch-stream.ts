@@ -197,6 +197,7 @@ export class WatchStream {
     const watcher = { stream: this, id, selection, fragment, progressNotify, next, lagging: false, active: false };
     this.#watchers.set(id, watcher);
     this.#hub.watcherCount++;
+    if (selection.prevKv) this.#hub.prevKvWatcherCount++;
     if (next > revision) this.#hub.synced.add(watcher);
     else this.lag(watcher, next);
     if (watcher.progressNotify) this.#progressTimer ??= this.#scheduleProgress();
@@ -225,6 +226,7 @@ export class WatchStream {
     else this.#hub.synced.delete(watcher);
     this.#watchers.delete(watcher.id);
     this.#hub.watcherCount--;
+    if (watcher.selection.prevKv) this.#hub.prevKvWatcherCount--;
     if (this.#lagging.size === 0) this.#releaseHistory();
   }
 
@@ -272,7 +274,7 @@ export class WatchStream {
       return this.#stillLags(watcher);
     }
     const { compactedRevision, retainedRevision } = this.#state;
-    const records = this.#hub.recent.read(watcher.next, catchUpRevisionsMax);
+    const records = this.#hub.readRecent(watcher, catchUpRevisionsMax);
     const oldest = this.#history === undefined ? compactedRevision : retainedRevision;
     if (records === undefined && watcher.next < oldest) {
       this.#remove(watcher);

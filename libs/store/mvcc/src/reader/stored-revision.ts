@@ -70,8 +70,8 @@ export class StoredRevision {
   }
 
   /** The decoded revision if it is a single page, as nearly all are. Otherwise it must be read page by page. */
-  readSinglePage(): RevisionRecord | undefined {
-    return this.isLarge ? undefined : decodeRecord(this.record, 0, this.#source.whole);
+  readSinglePage(options: { readonly readsPrevious: boolean }): RevisionRecord | undefined {
+    return this.isLarge ? undefined : decodeRecord(this.record, 0, this.#source.whole, options);
   }
 
   /** The bytes behind the events, which `readTrailer` decodes. */
