@@ -2,7 +2,7 @@
 // Both files hold the same state and the rename is atomic, so a crash at any point leaves a usable database.
 // The rows are copied one by one, because the file that lmdb-js 3.5.6 writes with `backup(path, true)` can crash it.
 import { mkdirSync, renameSync, rmSync } from "node:fs";
-import { rm } from "node:fs/promises";
+import { type FileHandle, open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError } from "@keelson/base";
 import { syncDirectorySync } from "../node/directories.ts";
@@ -81,12 +81,18 @@ async function copyTree(source: StoredTree, copy: Tree, makeRoom: (rowBytes: num
   await write();
 }
 
-/** Replaces the files. An environment that is still open keeps the old ones until it is closed. */
-export function installCompactCopy(directory: string): void {
+/**
+ * Replaces the files, and returns a handle of the old database. An environment that is still open keeps the old files. Close
+ * that first: the last close frees the blocks, which can take seconds, and only the handle's runs in the thread pool.
+ */
+export async function installCompactCopy(directory: string): Promise<FileHandle> {
+  const replaced = await open(join(directory, "data.mdb"), "r");
   // lmdb identifies an open environment by its lock file.
   rmSync(join(directory, "lock.mdb"), { force: true });
   renameSync(join(copyDirectory(directory), "data.mdb"), join(directory, "data.mdb"));
   syncDirectorySync(directory);
+  removeCompactCopy(directory);
+  return replaced;
 }
 
 /** Removes an unfinished copy without blocking the event loop, because freeing gigabytes can take seconds. */

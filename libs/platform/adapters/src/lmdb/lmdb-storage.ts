@@ -3,7 +3,6 @@
 // a page write or an fsync. Deferred changes are written just before sealing. lmdb therefore always holds the state
 // after some complete write, and after a crash the Raft log is replayed on top of it. README.md has the measurements.
 // A commit begins only once the file has room for it; until then its changes stay in memory, where reads find them.
-import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError, assert, messageOf, runToEnd } from "@keelson/base";
 import {
@@ -428,11 +427,7 @@ class LmdbStorage implements OrderedStorage {
       },
     });
     if (failure !== undefined) return failure;
-    // The last close of the replaced file frees its blocks, which can take seconds. That must be this handle's, in the
-    // thread pool, and not lmdb's, on the event loop.
-    const replaced = await open(join(this.#directory, "data.mdb"), "r");
-    installCompactCopy(this.#directory);
-    removeCompactCopy(this.#directory);
+    const replaced = await installCompactCopy(this.#directory);
     this.#database = await inSteps(this.#openDatabase({ maySkipSums: false }));
     this.#rowPagesBytes = pagesPerRow * pageBytesOf(this.#root);
     this.#reserve = new FileReserve(this.#directory);
