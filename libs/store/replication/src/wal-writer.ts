@@ -162,7 +162,7 @@ export class WalWriter {
 
   /** Resolves with true once all queued records are on disk, and with false if they never will be. */
   whenDurable(): Promise<boolean> {
-    if (!this.#running) return Promise.resolve(!this.#failed);
+    if (this.#failed || !this.#running) return Promise.resolve(!this.#failed);
     return new Promise((resolve) => {
       const failed = (): void => resolve(false);
       this.#onFailure.add(failed);
