@@ -65,7 +65,7 @@ export const groups: readonly Group[] = [
     name: "e2e-commands",
     tier: "slow",
     include: [
-      "test/e2e/{bad-start,chaos,chaos-drill,chaos-operator,compose,foreground,fresh-clone,local-ca-rotation,manual,move-manual,package,repaired-cluster,scheduled-backup,test-cluster-long,tour}.test.ts",
+      "test/e2e/{bad-start,chaos,chaos-drill,chaos-operator,compose,foreground,fresh-clone,local-ca-rotation,manual,move-manual,package,protectors,repaired-cluster,scheduled-backup,test-cluster-long,tour}.test.ts",
       "test/e2e/projects/*.test.ts",
     ],
   },
