@@ -29,7 +29,7 @@ const flags = {
     default: 1,
     min: 1,
     max: 5,
-    help: "Keelson's API servers; the nodes and the generator use the first",
+    help: "Keelson's API servers",
   },
   search: {
     kind: "bool",

@@ -17,7 +17,7 @@ const readyMs = 600_000;
 
 /** Resolves when all nodes are registered, and the controllers have finished with their taints and annotations. */
 export async function startFleet(
-  { client, kubeconfig }: ControlPlane,
+  { apiservers, kubeconfig }: ControlPlane,
   { nodes, leaseSeconds }: { readonly nodes: number; readonly leaseSeconds: number },
 ): Promise<Fleet> {
   const flags = render({ kubeconfig, nodes, "node-lease-duration": leaseSeconds });
@@ -28,7 +28,7 @@ export async function startFleet(
     for (let writesBefore = 0; performance.now() < until;) {
       await sleep(lookMs);
       if (child.exitCode !== null) throw new Error(`the simulated nodes exited with ${child.exitCode}`);
-      const { created, writes } = await nodeWrites(client);
+      const { created, writes } = await nodeWrites(apiservers);
       if (created >= nodes && writes === writesBefore) return { pid: child.pid ?? 0, [Symbol.asyncDispose]: stop };
       writesBefore = writes;
     }
@@ -39,9 +39,9 @@ export async function startFleet(
   }
 }
 
-/** The API server's counters cost less than a list of thousands of Nodes. */
-async function nodeWrites(client: ApiClient): Promise<Readonly<Record<"created" | "writes", number>>> {
-  const requests = await readRequests([client]);
+/** The API servers' counters cost less than a list of thousands of Nodes. */
+async function nodeWrites(apiservers: readonly ApiClient[]): Promise<Readonly<Record<"created" | "writes", number>>> {
+  const requests = await readRequests(apiservers);
   const writes = [...requests].filter(([name]) => /^(POST|PUT|PATCH) nodes\b/.test(name));
   return {
     created: requests.get("POST nodes")?.total ?? 0,
