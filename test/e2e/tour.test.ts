@@ -18,7 +18,7 @@ const limitMs = 600_000;
 const outputs: readonly (readonly [string, RegExp])[] = [
   ["kind: Deployment", /^warming the cache$/m],
   ["rollout pause", /^NAME .*\nshop-\S+ +3 .*\n\S+ resumed$[^]*^shop-\S+ +0 /m],
-  ["web:nope", /the rollout is stuck[^]*cause +kubernetes-admin[^]*rolled back[^]*successfully rolled out/],
+  ["web:nope", /the rollout is stuck[^]*rolled back[^]*successfully rolled out/],
   ["kind: StatefulSet", /^pod\/db-0 +\d[^]*^persistentvolumeclaim\/data-db-0 +Bound/m],
   ["kind: DaemonSet", /(^agent-\S+ +1\/1 .*\n){3}[^]*^report-\d+ +Complete/m],
   ["--keys-only", /^\/registry\/pods\/default\/db-0$[^]*"kind":"Deployment"/m],
@@ -71,7 +71,9 @@ test.skipIf(missing !== undefined).each(["hollow", "containerd"])(
       .map(({ text }) => text)
       .filter((text) => isReal || !realOutputs.some(([part]) => text.includes(part)));
     const printed = await follow(blocks, runtime);
-    for (const [part, output] of isReal ? [...outputs, ...realOutputs] : outputs) {
+    // No registry answers the real runtime, so nothing proves that the image does not exist.
+    const blame = ["web:nope", isReal ? /suspect +kubernetes-admin/ : /cause +kubernetes-admin/] as const;
+    for (const [part, output] of [...outputs, blame, ...(isReal ? realOutputs : [])]) {
       expect.soft(printed[blocks.findIndex((text) => text.includes(part))], part).toMatch(output);
     }
   },
