@@ -125,8 +125,12 @@ export function listBytes(kind: Kind, metadata: ListMetadata, objects: readonly 
 
 /** The bytes before the first item of a list. */
 export function itemsHead(kind: Kind, metadata: ListMetadata): Uint8Array {
-  const head = { kind: kind.listKind, apiVersion: formatApiVersion(kind), metadata };
-  return utf8(`${JSON.stringify(head).slice(0, -1)},"items":[`);
+  return arrayHead({ kind: kind.listKind, apiVersion: formatApiVersion(kind), metadata }, "items");
+}
+
+/** The JSON of an object that is not empty, up to the start of an array in a further field. */
+export function arrayHead(envelope: object, field: string): Uint8Array {
+  return utf8(`${JSON.stringify(envelope).slice(0, -1)},"${field}":[`);
 }
 
 export const comma = utf8(",");

@@ -5,7 +5,7 @@ import { utf8 } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import type { CachedObject } from "../cache/cached-object.ts";
 import { yamlChunkBytes } from "../limits.ts";
-import { itemsEnd, itemsHead, comma, type ListMetadata, itemPieces } from "./forms.ts";
+import { arrayHead, itemsEnd, itemsHead, comma, type ListMetadata, itemPieces } from "./forms.ts";
 import { chunksInTurns, listTurns } from "./list-turns.ts";
 
 /** A list in any shape, whose items are made one at a time. */
@@ -27,8 +27,7 @@ export function listChunks(
 }
 
 export function shapedJsonChunks({ envelope, field, items }: ShapedList, clock: Clock): AsyncGenerator<Uint8Array> {
-  const head = utf8(`${JSON.stringify(envelope).slice(0, -1)},"${field}":[`);
-  const pieces = jsonPieces(head, items, (item) => [utf8(JSON.stringify(item))]);
+  const pieces = jsonPieces(arrayHead(envelope, field), items, (item) => [utf8(JSON.stringify(item))]);
   return chunksInTurns(pieces, listTurns(clock));
 }
 
