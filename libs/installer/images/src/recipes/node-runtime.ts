@@ -16,9 +16,9 @@ export function nodeRuntimeFiles(addons: readonly string[] = []): TarEntry[] {
   const loader = find("ld-");
   const ofAddons = addons.flatMap((addon) => librariesOf(`/${loader}`, addon));
   // An image has no ld.so.cache, so the loader would not find a library that this machine keeps elsewhere, as in /opt.
-  const besideLibc = (path: string): string => join(dirname(find("libc.")), basename(path));
+  const libcFolder = dirname(find("libc."));
   const sources = new Map(
-    [...ofNode, ...ofAddons].sort().map((path) => [path === loader ? path : besideLibc(path), path]),
+    [...ofNode, ...ofAddons].sort().map((path) => [path === loader ? path : join(libcFolder, basename(path)), path]),
   );
   const folders = new Set([...sources.keys()].flatMap(parents));
   return [
