@@ -156,3 +156,11 @@ test("a process that favors latency saves no memory under a light load, and is c
   expect(decisions.slice(0, -1).flatMap(saves)).not.toContain(true);
   expect(decisions.at(-1)?.shouldCollect).toBe(true);
 });
+
+test.for([
+  { name: "a small heap", sample: busy(60), mode: "low-latency" },
+  { name: "streaming buffers", sample: { ...busy(60), streamingCollections: 5 }, mode: "streaming" },
+  { name: "a medium heap", sample: { ...busy(200), oldBytes: 100 * mb }, mode: "medium" },
+])("with $name, a process that favors latency is in the mode $mode", ({ sample, mode }) => {
+  expect(new HeapPolicy({ favorsLatency: true }).decide(sample).mode).toBe(mode);
+});
