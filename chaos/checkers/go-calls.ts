@@ -1,5 +1,6 @@
 // Judges what etcd's Go client saw while one member was sick. Calls count from 3 s into the sickness, except those of
 // the client that knows only the sick member, which must always be served.
+import { percentile } from "../../test/harness/percentile.ts";
 import type { Violation } from "../contract.ts";
 import type { GoCall } from "../traffic/go-client.ts";
 
@@ -48,6 +49,6 @@ function failures(calls: readonly GoCall[], client: string): string[] {
 }
 
 function p99(calls: readonly GoCall[]): number {
-  const latencies = calls.map(({ beganMs, endedMs }) => endedMs - beganMs).sort((a, b) => a - b);
-  return latencies[Math.ceil(latencies.length * 0.99) - 1] ?? 0;
+  const latencies = calls.map(({ beganMs, endedMs }) => endedMs - beganMs);
+  return latencies.length === 0 ? 0 : percentile(latencies, 99);
 }

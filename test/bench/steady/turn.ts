@@ -1,5 +1,6 @@
 // One turn of the fixed load on one control plane, and its figures.
 import { setTimeout as sleep } from "node:timers/promises";
+import { percentile } from "../../harness/percentile.ts";
 import { startProfiles } from "../cluster/profiles.ts";
 import { countStillReady, readySince } from "../cluster/ready-nodes.ts";
 import { type Latency, quantile, readRequests, type Requests, since } from "../cluster/requests.ts";
@@ -9,7 +10,7 @@ import type { ControlPlane } from "../upstream/control-planes.ts";
 import { startFleet } from "../upstream/fleet.ts";
 import { Generator, onSchedule, sleepUntil, type Span, type Timing } from "./generator.ts";
 import { watchMainThreads } from "./main-threads.ts";
-import { growthOf, judged, percentile } from "./verdict.ts";
+import { growthOf, judged } from "./verdict.ts";
 
 export type Load = {
   readonly nodes: number;

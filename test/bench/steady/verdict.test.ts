@@ -1,7 +1,8 @@
 // Proves that the benchmark's verdict and its search give known answers.
 import { expect, test } from "vitest";
+import { percentile } from "../../harness/percentile.ts";
 import { largestLoad } from "./search.ts";
-import { growthOf, judged, missedLimits, percentile } from "./verdict.ts";
+import { growthOf, judged, missedLimits } from "./verdict.ts";
 
 const within = {
   [judged.write]: 1_000,

@@ -35,8 +35,3 @@ export function growthOf(samples: readonly number[]): number {
   const third = Math.ceil(samples.length / 3);
   return (median(samples.slice(-third)) ?? Number.NaN) - (median(samples.slice(0, third)) ?? Number.NaN);
 }
-
-/** By the nearest rank. */
-export function percentile(values: readonly number[], percent: number): number {
-  return values.toSorted((a, b) => a - b)[Math.ceil((values.length * percent) / 100) - 1] ?? Number.NaN;
-}
