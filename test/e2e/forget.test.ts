@@ -68,7 +68,7 @@ async function untilLogged(value: string): Promise<void> {
 
 beforeAll(async () => {
   const flags = ["--store-members=3", "--nats-servers=3", "--apiservers=1", "--nodes=1", "--runtime=hollow"];
-  cluster = await startLocalCluster(flags);
+  cluster = await startLocalCluster([...flags, "--port-base=24000"]);
   await apply(
     definition,
     workload("Deployment", "web", values.deployment),

@@ -6,7 +6,7 @@ import { layoutOf } from "@keelson/supervisor";
 import { expect, onTestFinished, test } from "vitest";
 import { keelson, type Ran, smallControlPlane, startLocalCluster, temporaryDirectory } from "./local-cluster.ts";
 
-const flags = [...smallControlPlane, "--runtime=hollow", "--nodes=1"];
+const flags = [...smallControlPlane, "--runtime=hollow", "--nodes=1", "--port-base=24200"];
 
 test("a backup is encrypted, and brings the keys of its Secrets to another cluster", { timeout: 240_000 }, async () => {
   const kept = temporaryDirectory("local-backup");

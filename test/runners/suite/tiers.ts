@@ -81,7 +81,10 @@ export const groups: readonly Group[] = [
   {
     name: "tools",
     tier: "ci",
-    include: ["test/e2e/{continuous-backup,custom-resources,history,kubectl,mcp,secret-marker,trace}.test.ts"],
+    include: [
+      "test/e2e/{continuous-backup,custom-resources,history,kubectl,mcp,secret-marker,trace}.test.ts",
+      "test/e2e/{forget,large-integers,local-backup,local-defaults,open-ports}.test.ts",
+    ],
     batch: "clusters",
   },
   // Every command of etcdctl, backups, and a sample of the comparison with etcd.
