@@ -3,7 +3,7 @@
 name: keelson-cluster
 
 x-program: &program
-  image: ${KEELSON_IMAGE:-keelson.local/keelson:0.8.0}
+  image: ${KEELSON_IMAGE:-keelson.local/keelson:0.9.0}
   restart: unless-stopped
   volumes: ["kubernetes:/etc/kubernetes"]
 

@@ -6,7 +6,7 @@
 name: keelson
 
 x-program: &program
-  image: ${KEELSON_IMAGE:-keelson.local/keelson:0.8.0}
+  image: ${KEELSON_IMAGE:-keelson.local/keelson:0.9.0}
   restart: unless-stopped
   volumes: ["kubernetes:/etc/kubernetes"]
 

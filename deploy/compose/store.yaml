@@ -4,7 +4,7 @@
 name: keelson-store
 
 x-member: &member
-  image: ${KEELSON_STORE_IMAGE:-keelson.local/keelson-store:0.8.0}
+  image: ${KEELSON_STORE_IMAGE:-keelson.local/keelson-store:0.9.0}
   restart: unless-stopped
   healthcheck:
     # The image has no shell.

@@ -95,7 +95,7 @@ spec:
       containers:
         - name: recorder
           # Load it on every node, or push it to your registry: npm run images -- --prefix registry.example.com/keelson
-          image: keelson.local/keelson:0.8.0
+          image: keelson.local/keelson:0.9.0
           args:
             - keelson
             - record
@@ -117,7 +117,7 @@ spec:
             - { name: cluster, mountPath: /cluster, readOnly: true }
             - { name: account, mountPath: /account, readOnly: true }
         - name: dashboard
-          image: keelson.local/keelson:0.8.0
+          image: keelson.local/keelson:0.9.0
           args:
             - keelson
             - dashboard

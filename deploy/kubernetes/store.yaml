@@ -80,7 +80,7 @@ spec:
       containers:
         - name: store
           # Load it on every node, or push it to your registry: npm run images -- --prefix registry.example.com/keelson
-          image: keelson.local/keelson-store:0.8.0
+          image: keelson.local/keelson-store:0.9.0
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
