@@ -8,6 +8,8 @@ export const refusalWaitMs = 200;
 export const reportWaitersMax = 32;
 /** A verdict is announced after a random delay of up to this for each node, so the cluster writes ten Events a second. */
 export const announceDelayMsPerNode = 100;
+/** A longer silence during a hold-down is a new outage. It becomes a problem by itself, which ends when the node answers. */
+export const relapseMsMax = 8_000;
 /** The shortest time between two writes of the state file. */
 export const saveEveryMs = 1_000;
 

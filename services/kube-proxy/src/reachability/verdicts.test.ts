@@ -10,7 +10,7 @@ import { Verdicts } from "./verdicts.ts";
 
 const node: Node = { metadata: { name: "b" }, status: { conditions: [{ type: "Ready", status: "True" }] } };
 
-test("a node in its hold-down is avoided but not announced, unless it falls silent again", async () => {
+test("a node in its hold-down is avoided but not announced, unless it briefly falls silent again", async () => {
   const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
   let reported: readonly ReportedNode[] = [];
   const verdicts = new Verdicts({
@@ -30,5 +30,7 @@ test("a node in its hold-down is avoided but not announced, unless it falls sile
     return reported[0]?.isAnnounced;
   };
   expect([5, 0, 1, 0, 2, 0].map(announcedAfter)).toEqual([true, false, false, false, true, true]);
+  // A long silence is a new outage, which ends with the next answer.
+  expect([19, 0, 20, 0].map(announcedAfter)).toEqual([true, true, true, false]);
   expect(reported).toMatchObject([{ name: "b", verdict: "unreachable" }]);
 });

@@ -13,7 +13,7 @@ import {
   type Verdict,
 } from "@keelson/reachability";
 import { addressesOf, isReady } from "../node-view.ts";
-import { announceDelayMsPerNode, reportAfterMs } from "./limits.ts";
+import { announceDelayMsPerNode, relapseMsMax, reportAfterMs } from "./limits.ts";
 import type { ReportFeed } from "./report-feed.ts";
 
 export type VerdictsWorld = {
@@ -38,7 +38,7 @@ type Entry = {
   isConfirmed?: boolean;
   /** Whether it has been silent for `reportAfterMs`, and still is. */
   isLongSilent?: boolean;
-  /** `answering`: it only waits out its hold-down. `relapsed`: it has fallen silent again during one, so its link flaps. */
+  /** `answering`: it only waits out its hold-down. `relapsed`: it was briefly silent again during one, so its link flaps. */
   recovery?: "answering" | "relapsed" | undefined;
 };
 
@@ -193,6 +193,6 @@ export class Verdicts {
 
 /** One silent round is packet loss, and no relapse. */
 function nextRecovery(before: Entry["recovery"], silenceMs: number): Entry["recovery"] {
-  if (before === undefined) return silenceMs === 0 ? "answering" : undefined;
+  if (before === undefined || silenceMs >= relapseMsMax) return silenceMs === 0 ? "answering" : undefined;
   return silenceMs > roundMs ? "relapsed" : before;
 }
