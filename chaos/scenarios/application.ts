@@ -56,7 +56,7 @@ function powerCut({ lab }: ApplicationCluster, lost: string): Fault {
     lost,
     observers: observers.map((name = "") => [name, lost]),
     begin: () => lab.freeze(lost),
-    end: () => lab.thaw(lost),
+    end: () => lab.restorePower(lost),
   };
 }
 

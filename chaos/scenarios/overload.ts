@@ -78,7 +78,7 @@ async function overload(stage: ApplicationStage, connections: readonly ProbeReco
   const toLost = connections.filter(({ loses }) => loses === lost);
   if (!(await becomes(() => Promise.resolve(toLost.every(isCut)), restartEveryMs)))
     violation("connections", `a connection to ${lost} outlasted its power cut`);
-  await heal("everything is repaired", () => Promise.all([lab.thaw(lost), repairNetwork(lab)]));
+  await heal("everything is repaired", () => Promise.all([lab.restorePower(lost), repairNetwork(lab)]));
 }
 
 export const overloadScenario: ApplicationScenario = {
