@@ -83,7 +83,7 @@ export const groups: readonly Group[] = [
     tier: "ci",
     include: [
       "test/e2e/{continuous-backup,custom-resources,history,kubectl,mcp,secret-marker,trace}.test.ts",
-      "test/e2e/{forget,large-integers,local-backup,local-defaults,open-ports}.test.ts",
+      "test/e2e/{earlier-history,forget,large-integers,local-backup,local-defaults,open-ports}.test.ts",
     ],
     batch: "clusters",
   },
