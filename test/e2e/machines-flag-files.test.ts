@@ -137,7 +137,7 @@ describe.skipIf(whyNoMachine() !== undefined || !onPath("kubectl"))("files that 
     for (const name of ["cp-1", "cp-2", "worker"]) await lab.act("lose", name);
     expect(await awaitProblem("third", "Quorum")).toMatchObject({
       message: expect.stringContaining("no answer from cp-1, cp-2"),
-      remedy: expect.stringContaining("keelson reset --force"),
+      remedy: expect.stringContaining("keelson backup FILE"),
     });
     await lab.act("lose", "third");
   });
