@@ -32,7 +32,7 @@ export async function recordHistory(main: string, folder: string): Promise<void>
   const keelson: Run = (command) => run(...wordsOf(command, directory));
   const read = async (command: string): Promise<Reading> => ({
     command,
-    printed: jsonValuesOf(await keelson(command)),
+    printed: jsonValuesOf(withPlaceholder(await keelson(command), directory)),
   });
   try {
     writeFileSync(join(directory, "passphrase"), "größer als ASCII, with spaces\r\n");
@@ -73,6 +73,11 @@ export async function recordHistory(main: string, folder: string): Promise<void>
 
 export function wordsOf(command: string, directory: string): string[] {
   return command.split(" ").map((word) => word.replace("$DIR", directory));
+}
+
+/** Answers name their cluster's folder, which differs in every run. */
+export function withPlaceholder(output: string, directory: string): string {
+  return output.replaceAll(directory, () => "$DIR");
 }
 
 /** One JSON document, or one on each line. A feed's bookmarks are left out, because they depend on timing. */

@@ -3,7 +3,14 @@
 import { globSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { followUntil, jsonValuesOf, type Reading, type Readings, wordsOf } from "../compat/record-history.ts";
+import {
+  followUntil,
+  jsonValuesOf,
+  type Reading,
+  type Readings,
+  withPlaceholder,
+  wordsOf,
+} from "../compat/record-history.ts";
 import { cliMain, keelson, onPath, startLocalCluster, temporaryDirectory } from "./local-cluster.ts";
 import { unpack } from "./recorded-clusters.ts";
 
@@ -32,7 +39,8 @@ describe.each(archives)("%s", (archive) => {
     const { code, out, err } = await keelson(...wordsOf(command, directory));
     expect(code, `${command}: ${err}`).toBe(0);
     expect(printed, command).not.toEqual([]);
-    expect(withoutEncryption(jsonValuesOf(out), printed), command).toMatchObject(printed);
+    const values = jsonValuesOf(withPlaceholder(out, directory));
+    expect(withoutEncryption(values, printed), command).toMatchObject(printed);
   }
 
   test("the export, the recording and both backups have the same changes", async () => {
