@@ -77,7 +77,7 @@ export function wordsOf(command: string, directory: string): string[] {
 
 /** Answers name their cluster's folder, which differs in every run. */
 export function withPlaceholder(output: string, directory: string): string {
-  return output.replaceAll(directory, () => "$DIR");
+  return output.replaceAll(directory, "$DIR");
 }
 
 /** One JSON document, or one on each line. A feed's bookmarks are left out, because they depend on timing. */
