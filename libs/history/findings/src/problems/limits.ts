@@ -12,6 +12,8 @@ export const holdMs = {
   /** A cluster has two voters while its third control plane joins. */
   twoVoters: 300_000,
   stoppedAgent: 8_000,
+  /** Its machine's store member is up. After an outage, the member is back some seconds before the kubelet reports. */
+  silentKubelet: 15_000,
   /** A node that joins is not ready until its network is. */
   unreadyNode: 60_000,
   /** A lost machine is reported as such by then, and its links need no problem of their own. */

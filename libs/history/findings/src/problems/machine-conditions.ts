@@ -86,10 +86,9 @@ function stateConditions(machine: MachineFacts, context: MachinesContext): reado
   const { name, state, lastedMs, unnoticedMs = 0 } = machine;
   if (state === "ready") return [];
   const common = { object: name, machines: [name], lastedMs };
-  const isKubeletAlone = context.upVoters.has(name) && !context.downMachines.has(name);
-  if (state === "unready" || isKubeletAlone) {
+  if (state === "unready" || context.upVoters.has(name)) {
     const remedy = `Run keelson status on ${name}, and ask for the cause:\n    keelson why node/${name}`;
-    const hold = state === "silent" ? 0 : holdMs.unreadyNode;
+    const hold = state === "silent" ? holdMs.silentKubelet : holdMs.unreadyNode;
     return [{ ...common, check: "NodeNotReady", message: `the node ${name} is not ready`, remedy, holdMs: hold }];
   }
   const down = { ...common, check: "MachineDown", remedy: context.remedyForMachine(name) };

@@ -141,6 +141,13 @@ test("a node that no witness has missed was down before it became Unknown", () =
   ]);
 });
 
+test("a control plane is back with its store member, and a kubelet that then stays silent is a problem of its own", () => {
+  const cp = new Set(["cp"]);
+  const context = { upVoters: cp, downVoters: new Set<string>(), downMachines: cp, remedyForMachine: () => "" };
+  const silent = { name: "cp", isWorker: false, state: "silent", isFenced: false, report: undefined } as const;
+  expect(machineConditions([silent], context)).toMatchObject([{ check: "NodeNotReady", holdMs: 15_000 }]);
+});
+
 /** The times are in seconds, and `machines` are separated by spaces. */
 function problem(check: string, machines: string, start: number, end?: number): LoggedProblem {
   const object = check.startsWith("Quorum") ? "" : machines;
