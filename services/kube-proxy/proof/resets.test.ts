@@ -9,6 +9,7 @@ import { silentTelemetry } from "@keelson/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { obstacle, Place } from "../../../test/fixtures/packets/place.ts";
 import { ConnectionResetter } from "../src/reachability/connection-resetter.ts";
+import { observeAfterMs } from "../src/reachability/limits.ts";
 
 const reason = obstacle(["ip", "nft", "conntrack", "nsenter", "sysctl"]);
 const patience = { timeout: 30_000 };
@@ -71,7 +72,7 @@ describe.skipIf(reason !== undefined)(`resets${reason === undefined ? "" : ` (${
       far,
       `table inet cut { chain in { type filter hook prerouting priority raw; ${spared} meta l4proto tcp drop; }; }`,
     );
-    silences.set("far", 2_000);
+    silences.set("far", observeAfterMs);
     await expect.poll(hasTable, patience).toBe(true);
     await stayHeard();
     for (const name of inBothFamilies("sending")) void pod.send(name);
@@ -100,7 +101,7 @@ describe.skipIf(reason !== undefined)(`resets${reason === undefined ? "" : ` (${
     const dropped = families.map(({ ip, address }) => `${ip} daddr ${address(nets.farPods, 2)} drop;`).join(" ");
     await nft(far, `table inet cut { chain in { type filter hook prerouting priority raw; ${dropped} }; }`);
     acceptedProbes = 0;
-    silences.set("far", 2_000);
+    silences.set("far", observeAfterMs);
     await expect.poll(() => acceptedProbes, patience).toBeGreaterThanOrEqual(4);
     silences.set("far", 8_000);
     await untilOpen(outside, "host", "unrelated");

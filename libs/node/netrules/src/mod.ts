@@ -26,7 +26,7 @@ export type { Flow } from "./services/stale-flows.ts";
 export { staleFlows } from "./services/stale-flows.ts";
 export { type Reserved, reservedOf, withoutReserved } from "./services/reserved.ts";
 export { challengeOf, type LostConnection, lostConnectionsIn, type NodePlaces } from "./resets/lost-connections.ts";
-export { removeResetTable, resetTable, resetTableName } from "./resets/reset-table.ts";
+export { heardTimeoutMs, removeResetTable, resetTable, resetTableName } from "./resets/reset-table.ts";
 // fence: the lease of pods that must never run twice, and its witnesses
 export { type LeaseRules, leaseTable, leaseTableName, startTicket, type Ticket } from "./fence/lease-table.ts";
 export { stampedReply, stampRequest } from "./fence/stamp.ts";

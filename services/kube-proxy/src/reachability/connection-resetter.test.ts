@@ -85,3 +85,34 @@ test("connections to the API's Service are reset early, and once", async () => {
   ]);
   await scope.stop();
 });
+
+test.each([
+  { resetAfterMs: 8_000, observedFromMs: 2_400 },
+  { resetAfterMs: 7_000, observedFromMs: 2_000 },
+  { resetAfterMs: 3_000, observedFromMs: 1_600 },
+])("with resets after $resetAfterMs ms, traffic is observed from $observedFromMs ms of silence", async (times) => {
+  const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
+  const scope = createScope("test", { clock, onFailure: (_where, error) => expect.fail(String(error)) });
+  let silentMs = 0;
+  const writes: number[] = [];
+  const run: Programs["run"] = async (_program, _args, options) => {
+    if (String(options?.input).includes("10.9.2.0/24")) writes.push(silentMs);
+    return { code: 0, stderr: "", stdout: "" };
+  };
+  const resetter = new ConnectionResetter({
+    clock,
+    telemetry: silentTelemetry,
+    programs: { run } as Programs,
+    tcpChallenges: { send: () => undefined },
+    netProbe: { probe: async () => "silent" },
+    healthPort: 10_256,
+    placesOf: () => ({ podCidrs: ["10.9.2.0/24"], addresses: [], endpoints: [] }),
+    resetAfterMs: times.resetAfterMs,
+  });
+  for (silentMs of [0, 1_600, 2_000, 2_400, 2_800]) {
+    resetter.update(new Map([["n2", silentMs]]), scope);
+    await clock.advance(400);
+  }
+  expect(writes).toEqual([times.observedFromMs]);
+  await scope.stop();
+});

@@ -11,6 +11,7 @@ import { joinHostPort } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import {
   challengeOf,
+  heardTimeoutMs,
   type LostConnection,
   lostConnectionsIn,
   type NodePlaces,
@@ -25,6 +26,7 @@ import {
   challengePausesMs,
   connectedEndpointsMax,
   hostProbeEveryMs,
+  observeAfterMs,
   resetApiAfterMs,
   resetConnectionsMax,
   resetRetryMs,
@@ -50,6 +52,8 @@ type Loss = {
   readonly node: string;
   readonly places: NodePlaces;
   phase: "silent" | "due" | "lost" | "returned";
+  /** Whether the table notes which of the node's addresses still send. */
+  isObserved: boolean;
   /** Of the earlier reset of the connections to the API, while the phase is `silent`. */
   apiReset: "waiting" | "due" | "done";
   readonly connections: LostConnection[];
@@ -88,9 +92,9 @@ export class ConnectionResetter {
     for (const [node, silentMs] of silences) {
       if (silentMs === 0) continue;
       const loss = this.#current.get(node) ?? this.#begin(node);
-      if (loss !== undefined) this.#probeHosts(loss, scope);
-      if (loss?.apiReset === "waiting" && silentMs >= resetApiAfterMs) loss.apiReset = "due";
-      if (loss?.phase === "silent" && silentMs >= this.#world.resetAfterMs) loss.phase = "due";
+      if (loss === undefined) continue;
+      this.#probeHosts(loss, scope);
+      this.#advance(loss, silentMs);
     }
     const hasWork = this.#isTableStale || this.#current.size + this.#returned.size > 0;
     if (this.#isWorking || !hasWork) return;
@@ -113,6 +117,7 @@ export class ConnectionResetter {
       node,
       places,
       phase: "silent",
+      isObserved: false,
       apiReset: "waiting",
       connections: [],
       liveHosts: new Map(),
@@ -121,8 +126,17 @@ export class ConnectionResetter {
       pauseEndsMs: 0,
     };
     this.#current.set(node, loss);
-    this.#isTableStale = true;
     return loss;
+  }
+
+  #advance(loss: Loss, silentMs: number): void {
+    const { resetAfterMs } = this.#world;
+    if (!loss.isObserved && silentMs >= Math.min(observeAfterMs, resetAfterMs - heardTimeoutMs)) {
+      loss.isObserved = true;
+      this.#isTableStale = true;
+    }
+    if (loss.apiReset === "waiting" && silentMs >= resetApiAfterMs) loss.apiReset = "due";
+    if (loss.phase === "silent" && silentMs >= resetAfterMs) loss.phase = "due";
   }
 
   #probeHosts(loss: Loss, scope: Scope): void {

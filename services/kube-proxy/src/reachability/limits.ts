@@ -34,6 +34,11 @@ export const resetAfterMsMin = 3_000;
  * would otherwise wait for its request while the lost leader's Lease is already free.
  */
 export const resetApiAfterMs = resetAfterMsMin;
+/**
+ * The silence after which the traffic from a node is observed, unless a short time until the reset leaves no room. It is two
+ * rounds after the verdict, so that writing that table does not delay the rules and the conntrack cleanup, for which clients wait.
+ */
+export const observeAfterMs = 2_400;
 /** How often the own addresses of a silent node get a TCP connection attempt. */
 export const hostProbeEveryMs = 1_000;
 /** Connections to one node that are reset; further ones are left to their own timeouts. */

@@ -18,7 +18,7 @@ export type Resets = {
 export const resetTableName = "inet keelson-resets";
 const table = resetTableName;
 /** An address is spared for this long after its last segment: the probes are wrong about it. */
-const heardTimeout = "5s";
+export const heardTimeoutMs = 5_000;
 /** A client behind a firewall that drops the challenge is reset if it sends within this time. */
 const connectionTimeout = "15m";
 
@@ -69,7 +69,7 @@ function setCommands({ silent, lost, returned }: Resets, { family, ip, address }
   const fromSurvivors = lost.flatMap((one) => element(one.survivor.own, one.lost.own));
   const fromReturned = returned.flatMap((one) => element(one.lost.own, one.lost.peer));
   return [
-    `add set ${table} heard-${ip} { type ${address}; size 65535; flags dynamic, timeout; timeout ${heardTimeout}; }`,
+    `add set ${table} heard-${ip} { type ${address}; size 65535; flags dynamic, timeout; timeout ${heardTimeoutMs}ms; }`,
     ...replace("silent", `type ${address}; flags interval;`, prefixesOf(prefixes, family)),
     ...replace("lost", ofConnections, fromSurvivors),
     ...replace("returned", ofConnections, fromReturned),
