@@ -44,7 +44,7 @@ export const upgrade: Scenario = {
     await nftablesRestart.run({ ...lab, cluster });
     await cluster.awaitNoProblem();
 
-    await second.run("keelson reset --force");
+    await second.run("keelson reset --force --erase-last-copy");
     assert.deepEqual(await leftoversOf(second), []);
     await second.shutDown();
   },

@@ -36,7 +36,7 @@ export const upgradeAll: Scenario = {
     assert.match(await second.run("systemctl cat keelson"), /^ExecStart=\/usr\/bin\/keelson machine run$/m);
     assert.equal((await second.run("systemctl is-active keelson")).trim(), "active");
 
-    await second.run("rm /root/keelson.deb /root/SHA256SUMS; keelson reset --force");
+    await second.run("rm /root/keelson.deb /root/SHA256SUMS; keelson reset --force --erase-last-copy");
     assert.deepEqual(await leftoversOf(second), []);
     await second.shutDown();
   },
