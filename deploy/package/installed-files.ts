@@ -107,8 +107,14 @@ export function nodeFolder(architecture: Architecture = architectureHere()): str
 function moduleFolders(architecture: Architecture, only?: readonly string[]): ReadonlySet<string> {
   const found = new Set<string>();
   const visit = (folder: string, names?: readonly string[]): void => {
-    const { dependencies = {}, optionalDependencies = {} } = lockedModules.get(folder) ?? {};
-    for (const name of names ?? Object.keys({ ...dependencies, ...optionalDependencies })) {
+    const {
+      dependencies = {},
+      optionalDependencies = {},
+      peerDependencies = {},
+      peerDependenciesMeta = {},
+    } = lockedModules.get(folder) ?? {};
+    const peers = Object.keys(peerDependencies).filter((name) => peerDependenciesMeta[name]?.optional !== true);
+    for (const name of names ?? [...Object.keys({ ...dependencies, ...optionalDependencies }), ...peers]) {
       const [module, locked] = findModule(folder, name) ?? [];
       if (module === undefined && !Object.hasOwn(optionalDependencies, name))
         throw new Error(`${name} is not in package-lock.json: run npm install`);
