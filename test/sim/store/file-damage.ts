@@ -1,5 +1,6 @@
 // The ways in which one member's files are damaged: each kind of file is flipped, cut, deleted or put back to an older copy.
 // damage.ts decides when, and on which member.
+import { basename } from "node:path/posix";
 import { emptyBytes, type Prng } from "@keelson/base";
 import { parseSegmentName } from "@keelson/wal";
 import type { Database, FileCopies } from "./machine-files.ts";
@@ -52,7 +53,7 @@ export const fileDamages: readonly (readonly FileDamage[])[] = [
       harm,
       loss: harm === "flipped" && ["identity.json", "peers.json"].includes(file) ? "record" : loss,
       leavesNoTrace: file === "peers.json" || (file === "wal" && harm === "deleted"),
-      plant: (scene: Scene) => harmFile(scene, harm, (path) => matches(path.slice(path.lastIndexOf("/") + 1))),
+      plant: (scene: Scene) => harmFile(scene, harm, (path) => matches(basename(path))),
     })),
   ),
   harmsOfBytes.map((harm) => ({
@@ -106,9 +107,14 @@ function harmFile(
   const bytes = machine.disk.peek(path);
   const written = [...bytes.keys()].filter((offset) => bytes[offset] !== 0);
   if (harm === "flipped") machine.disk.rot(path, prng.pick(written), 1 << prng.below(8));
-  else if (harm === "cut") machine.disk.cut(path, prng.pick(written));
+  else if (harm === "cut") machine.disk.cut(path, withinRecord(path, prng.pick(written)));
   else machine.disk.put(path, undefined);
   return { lasts: victim.untilCaughtUp() };
+}
+
+/** Records begin at multiples of 8. A WAL that ends between two of them is an older copy, which is another kind of damage. */
+function withinRecord(path: string, length: number): number {
+  return length % 8 === 0 && parseSegmentName(basename(path)) !== undefined ? length + 1 : length;
 }
 
 /** Finds the value by its bytes. One that is stored as a difference from another is not found. */

@@ -41,3 +41,11 @@ describe("a batch whose end was lost without a trace", () => {
     expect(again.tail).toMatchObject({ offset, torn: true });
   });
 });
+
+test("a segment that was cut anywhere within a record is corrupt, and not a shorter log", () => {
+  const records = [{ kind: "segment-head", ...owner } as const, entry(1, 13), entry(2, 0), entry(3, 600)].map(toRaw);
+  const segment = encodeBatch(records, { segment: 1, offset: 0 }, { batch: 1 });
+  const ends = records.map((_, i) => batchBytes(records.slice(0, i + 1)));
+  const lengths = Array.from({ length: batchBytes(records) }, (_, i) => i + 1);
+  expect(lengths.filter((length) => recover(segment.slice(0, length)) !== "rot")).toEqual(ends);
+});

@@ -63,6 +63,9 @@ export function scanSegment(bytes: Uint8Array, segment: number, before: BatchPos
     last = { batch: header.batch, remaining: header.remaining };
     offset += recordBytes(header.length);
   }
+  // No record type is 0. The segment was preallocated, so an interrupted write does not shorten it.
+  if (offset > bytes.length || (bytes[offset] ?? 0) !== 0)
+    return done({ kind: "rot", offset, header: undefined, why: "the segment ends within a record" });
   return done({ kind: "clean", offset });
 }
 
