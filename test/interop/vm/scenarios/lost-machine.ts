@@ -7,7 +7,7 @@ import { type Guest, patiently } from "../guest.ts";
 import type { Scenario } from "../scenario.ts";
 
 const objectiveSeconds = 3;
-/** How long the client goes on after the lost pod's last answer. The Node stays Ready for longer than this. */
+/** How long the client goes on after the lost pod's last answer. By then the control plane has reacted too. */
 const observedSeconds = 12;
 const serviceAddress = "10.96.0.80";
 const paths = ["ClusterIP", "Ingress"] as const;
@@ -65,9 +65,22 @@ export const lostMachine: Scenario = {
       assert.ok(seconds <= objectiveSeconds);
       assert.ok(after.filter((one) => one.seconds > cutSeconds + objectiveSeconds).length >= 20);
     }
-    assert.deepEqual(await cluster.podValues("web", '.status.conditions[?(@.type=="Ready")].status'), ["True", "True"]);
+    const listedSeconds = (await unreadySinceSeconds(cluster, second)) - cutSeconds;
+    report(`the lost pod was Ready for ${listedSeconds.toFixed(0)} s after the cut`);
+    assert.ok(listedSeconds > objectiveSeconds, "the paths must recover before the API drops the pod");
   },
 };
+
+/** The uptime of the server at which the lost guest's pod stopped being Ready. It is up to a second too early. */
+async function unreadySinceSeconds(cluster: Cluster, lost: Guest): Promise<number> {
+  const ready = async (field: string): Promise<string | undefined> => {
+    const path = `.status.conditions[?(@.type=="Ready")].${field}`;
+    return (await cluster.podValues("web", path, `--field-selector=spec.nodeName=${lost.name}`))[0];
+  };
+  assert.equal(await ready("status"), "False");
+  const [now, uptime] = (await cluster.guest.run("date +%s.%N; cat /proc/uptime")).split(/\s/);
+  return Date.parse((await ready("lastTransitionTime")) ?? "") / 1_000 - Number(now) + Number(uptime);
+}
 
 /** The guests have no wireguard-tools, so they get the host's `wg`. */
 async function installAfresh(guest: Guest, file: string): Promise<void> {
