@@ -24,7 +24,11 @@ export async function deployPostgres({ disks, lab }: FailoverLab, by: string): P
   const spec = { type: "NodePort", ports: [{ port: 5432, nodePort }] };
   await lab.kubectl(by, "patch", "service", "postgres", "-p", JSON.stringify({ spec }));
   const create = [...psqlAt(lab.address(by)), "--command=CREATE TABLE IF NOT EXISTS rows (key text PRIMARY KEY)"];
-  await eventually("a table", () => lab.runOutside(create), limitMs);
+  try {
+    await eventually("a table", () => lab.runOutside(create), limitMs);
+  } catch (cause) {
+    throw new Error(`PostgreSQL does not answer:\n${await lab.kubectl(by, "describe", "pod/postgres-0")}`, { cause });
+  }
 }
 
 export type PostgresClient = {
