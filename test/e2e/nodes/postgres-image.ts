@@ -45,9 +45,12 @@ export function buildPostgresImage(folder: string, programs: string, { hasPatron
     ...["sh", "mv", "rm", "sync"].map((name) => `/bin/${name}`),
     ...ofPatroni.binaries,
   ];
+  const libraries = binaries.flatMap(librariesOf);
+  // The image has no ld.so.cache, through which the host also finds libraries outside the standard directories.
+  const libraryPath = [...new Set(libraries.map((path) => dirname(path)))].join(":");
   const paths = new Set([
     ...binaries,
-    ...binaries.flatMap(librariesOf),
+    ...libraries,
     ...filesBelow(home.replace("/usr/lib/", "/usr/share/")).filter((path) => !path.includes("/man/")),
     "/usr/share/zoneinfo/UTC",
     ...ofPatroni.others,
@@ -64,7 +67,7 @@ export function buildPostgresImage(folder: string, programs: string, { hasPatron
     layers: [[...folders.map((path) => directory(path)), directory("tmp", 0o1777), ...files]],
     config: {
       Entrypoint: ["/bin/entrypoint"],
-      Env: [`PATH=${programs}:/bin:/usr/bin`, "PGDATA=/data/postgres"],
+      Env: [`PATH=${programs}:/bin:/usr/bin`, `LD_LIBRARY_PATH=${libraryPath}`, "PGDATA=/data/postgres"],
       User: `${postgresUid}:${postgresUid}`,
     },
   });
