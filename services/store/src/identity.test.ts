@@ -6,7 +6,7 @@ import { createMemoryDisk } from "@keelson/sim";
 import { describe, expect, test } from "vitest";
 import { parseStoreConfig, type StoreConfig } from "./config.ts";
 import { claimIdentity, requireKnownFormat } from "./identity.ts";
-import { identityFile } from "./member/store-identity.ts";
+import { firstIdentity, identityFile, writeIdentity } from "./member/store-identity.ts";
 
 const url = (member: number): string => `http://127.0.0.1:${9_000 + member}`;
 
@@ -87,6 +87,32 @@ describe("the identity of a member", () => {
       expect(await claimIdentity(disk, later, nobody)).toMatchObject({ clusterId, memberId });
     const other = { ...config("new"), name: "m2", advertisePeerUrls: [url(2)] };
     await expect(claimIdentity(disk, other, nobody)).rejects.toThrow("belongs to member");
+  });
+
+  test("that has a new ID and no WAL is kept, unless that ID is another first member's", async () => {
+    const disk = createMemoryDisk();
+    const first = await claimIdentity(disk, config("new"), nobody);
+    await writeIdentity(disk, `/m3/${identityFile}`, { ...first, memberId: 9n });
+    expect(await claimIdentity(disk, config("new"), nobody)).toMatchObject({ memberId: 9n });
+    const { memberId } = firstIdentity({ ...config("new"), advertisePeerUrls: [url(2)] });
+    await writeIdentity(disk, `/m3/${identityFile}`, { ...first, memberId });
+    await expect(claimIdentity(disk, config("new"), nobody)).rejects.toThrow("belongs to member");
+  });
+
+  test("is damaged after any flipped bit, also one in the name of its checksum", async () => {
+    const disk = createMemoryDisk();
+    await claimIdentity(disk, config("new"), nobody);
+    const file = await disk.open(`/m3/${identityFile}`);
+    const bytes = await file.read(0, await file.size());
+    for (let bit = 0; bit < 8 * (bytes.length - 1); bit++) {
+      await file.write(
+        bytes.map((byte, at) => (at === bit >> 3 ? byte ^ (1 << (bit % 8)) : byte)),
+        0,
+      );
+      await expect(claimIdentity(disk, config("new"), nobody), `bit ${bit}`).rejects.toMatchObject({
+        code: "store.identity-damaged",
+      });
+    }
   });
 
   test("that joins is what the cluster says, also after it ended before its log had begun", async () => {

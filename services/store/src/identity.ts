@@ -1,7 +1,7 @@
 // This member's identity. The flags determine it at the first start, and the data directory afterwards.
 import { AppError } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
-import { type ClusterDescription, hasWrongChecksum } from "@keelson/replication";
+import { type ClusterDescription, hasWrongChecksum, isDamagedJson } from "@keelson/replication";
 import {
   firstIdentity,
   identityFile,
@@ -51,8 +51,10 @@ export async function claimIdentity(
           `${here} belongs to cluster ${hex(stored.clusterId)}; the flags describe cluster ${hex(wanted.clusterId)}`,
         );
       // Name and URLs are those of another member of this cluster, so the wrong volume is mounted.
-      const hasNoHistory = !hasLog && stored.initialMembers === undefined;
-      if (isSameCluster && stored.memberId !== wanted.memberId && (stored.name !== config.name || hasNoHistory))
+      // A member that has returned under a new ID is none of the first members, and may have lost its WAL since.
+      const isFirstMember = wanted.initialMembers.some(({ id }) => id === stored.memberId);
+      const isOther = stored.name !== config.name || (isFirstMember && !hasLog && stored.initialMembers === undefined);
+      if (isSameCluster && stored.memberId !== wanted.memberId && isOther)
         throw foreign(
           `${here} belongs to member ${hex(stored.memberId)}; the flags describe member ${hex(wanted.memberId)}`,
         );
@@ -170,7 +172,7 @@ export async function readIdentity(disk: Disk, path: string): Promise<StoredIden
     "store.identity-damaged",
     `${path} is damaged, or is not an identity file of this store`,
   );
-  if (hasWrongChecksum(fields)) throw damaged;
+  if (isDamagedJson(fields, ["version", "clusterId", "memberId", "name", "forced", "joined"])) throw damaged;
   const atJoin = joined === undefined ? {} : membersAtJoin(joined);
   if (!isHex(clusterId) || !isHex(memberId) || atJoin === undefined) throw damaged;
   const ids = { clusterId: BigInt(`0x${clusterId}`), memberId: BigInt(`0x${memberId}`) };

@@ -13,6 +13,12 @@ export function hasWrongChecksum({ checksum, ...fields }: Fields): boolean {
   return checksum !== undefined && checksum !== checksumOf(fields);
 }
 
+/** For a file that may lack its checksum. A field that is not among `names` is then the checksum, under a damaged name. */
+export function isDamagedJson(fields: Fields, names: readonly string[]): boolean {
+  if (fields["checksum"] !== undefined) return hasWrongChecksum(fields);
+  return Object.keys(fields).some((name) => !names.includes(name));
+}
+
 function checksumOf(fields: Fields): number {
   return crc32c(utf8(JSON.stringify(fields)));
 }

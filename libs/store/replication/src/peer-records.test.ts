@@ -56,6 +56,16 @@ describe("the peers that were met", () => {
     await expect(openPeerRecords(disk, "/wal")).rejects.toMatchObject({ code: "raft.peers-damaged" });
   });
 
+  test("are taken from a file without a checksum, but not from one whose checksum has another name", async () => {
+    const disk = createMemoryDisk();
+    await (await openPeerRecords(disk, "/wal")).meet(1n, 11n);
+    const { checksum, ...fields } = JSON.parse(text(disk.peek("/wal/peers.json"))) as Record<string, unknown>;
+    await writeAtomically(disk, { path: "/wal/peers.json", text: JSON.stringify(fields) });
+    expect((await openPeerRecords(disk, "/wal")).isKnownAs(1n, 12n)).toBe(false);
+    await writeAtomically(disk, { path: "/wal/peers.json", text: JSON.stringify({ ...fields, checksuM: checksum }) });
+    await expect(openPeerRecords(disk, "/wal")).rejects.toMatchObject({ code: "raft.peers-damaged" });
+  });
+
   test("are not guessed from a damaged file", async () => {
     const disk = createMemoryDisk();
     await (await openPeerRecords(disk, "/wal")).meet(1n, 11n);

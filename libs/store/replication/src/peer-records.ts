@@ -8,7 +8,7 @@
 import { AppError, strictText } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
 import { writeAtomically } from "@keelson/process";
-import { checkedJson, hasWrongChecksum } from "./checked-json.ts";
+import { checkedJson, isDamagedJson } from "./checked-json.ts";
 import { hexId, type MemberId } from "./member.ts";
 import { peersKnownMax } from "./limits.ts";
 import type { MetPeer } from "./peer-transport.ts";
@@ -166,8 +166,9 @@ function parse(json: string, path: string): Content {
     throw damaged(error);
   }
   const fields = typeof value === "object" && value !== null ? value : {};
-  const { own, peers, told, reports } = fields as Record<"own" | "peers" | "told" | "reports", unknown>;
-  if (typeof peers !== "object" || peers === null || hasWrongChecksum({ ...fields })) throw damaged(json);
+  const names = ["version", "own", "peers", "told", "reports"] as const;
+  const { own, peers, told, reports } = fields as Record<(typeof names)[number], unknown>;
+  if (typeof peers !== "object" || peers === null || isDamagedJson({ ...fields }, names)) throw damaged(json);
   const idOf = (text: unknown): bigint => {
     if (typeof text !== "string" || !/^[0-9a-f]{16}$/.test(text)) throw damaged(json);
     return BigInt(`0x${text}`);
