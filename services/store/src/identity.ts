@@ -1,7 +1,7 @@
 // This member's identity. The flags determine it at the first start, and the data directory afterwards.
 import { AppError } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
-import { type ClusterDescription, hasWrongChecksum, isDamagedJson } from "@keelson/replication";
+import { type ClusterDescription, hasValidChecksum, isDamagedJson } from "@keelson/replication";
 import {
   firstIdentity,
   identityFile,
@@ -157,7 +157,8 @@ export async function requireKnownFormat(disk: Disk, dataDir: string): Promise<v
   const { version } = fields;
   if (typeof version !== "number" || version <= identityVersion) return;
   // Only a flipped bit is taken for damage. A later release's files must never be repaired by this one.
-  if (hasWrongChecksum(fields) && Number.isInteger(Math.log2(version ^ identityVersion))) return;
+  const hasWrongChecksum = fields["checksum"] !== undefined && !hasValidChecksum(fields);
+  if (hasWrongChecksum && Number.isInteger(Math.log2(version ^ identityVersion))) return;
   const text = `the data directory ${dataDir} has format ${version}, this version reads up to format ${identityVersion}: start the version that wrote it, or a later one`;
   throw new AppError("store.newer-data", text);
 }

@@ -8,14 +8,13 @@ export function checkedJson(fields: Fields): string {
   return `${JSON.stringify({ ...fields, checksum: checksumOf(fields) })}\n`;
 }
 
-/** False for a file without a checksum. */
-export function hasWrongChecksum({ checksum, ...fields }: Fields): boolean {
-  return checksum !== undefined && checksum !== checksumOf(fields);
+export function hasValidChecksum({ checksum, ...fields }: Fields): boolean {
+  return checksum === checksumOf(fields);
 }
 
 /** For a file that may lack its checksum. A field that is not among `names` is then the checksum, under a damaged name. */
 export function isDamagedJson(fields: Fields, names: readonly string[]): boolean {
-  if (fields["checksum"] !== undefined) return hasWrongChecksum(fields);
+  if (fields["checksum"] !== undefined) return !hasValidChecksum(fields);
   return Object.keys(fields).some((name) => !names.includes(name));
 }
 

@@ -22,7 +22,7 @@ export { confOfMembers, decodeLogMark, encodeLogMark } from "./membership.ts";
 export type { WalDamage } from "./wal-scrub.ts";
 export { WalWriter, openWal } from "./wal-writer.ts";
 export { isReplica, isReplicaId, memberIdFrom } from "./replica-id.ts";
-export { checkedJson, hasWrongChecksum, isDamagedJson } from "./checked-json.ts";
+export { checkedJson, hasValidChecksum, isDamagedJson } from "./checked-json.ts";
 export { usableUrls } from "./guest-links.ts";
 export type { LoggedEntry } from "./entry-kinds.ts";
 export { DamagedWal, type WantedEntry } from "./mend-wal.ts";

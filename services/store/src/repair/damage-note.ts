@@ -1,7 +1,7 @@
 // What a member that has found damage leaves for its next process, which does the repair: `damage.json` in the data directory.
 import { AppError } from "@keelson/base";
 import { DamageError, type Disk } from "@keelson/ports";
-import { checkedJson, hasWrongChecksum } from "@keelson/replication";
+import { checkedJson, hasValidChecksum } from "@keelson/replication";
 import { readFields } from "../read-fields.ts";
 
 /**
@@ -71,7 +71,7 @@ export async function readNote(disk: Disk, dataDir: string): Promise<DamageNote 
   const path = `${dataDir}/${damageNoteFile}`;
   if (!(await disk.exists(path))) return undefined;
   const fields = await readFields(disk, path);
-  if (fields["checksum"] !== undefined && !hasWrongChecksum(fields)) {
+  if (hasValidChecksum(fields)) {
     const { checksum: _checksum, ...note } = fields;
     return note as DamageNote;
   }

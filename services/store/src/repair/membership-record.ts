@@ -6,7 +6,7 @@
 import { AppError, fnv64, utf8 } from "@keelson/base";
 import type { Disk, Logger, Scope } from "@keelson/ports";
 import { writeAtomically } from "@keelson/process";
-import { checkedJson, hasWrongChecksum, hexId, type RaftGroup, type RaftStatus } from "@keelson/replication";
+import { checkedJson, hasValidChecksum, hexId, type RaftGroup, type RaftStatus } from "@keelson/replication";
 import type { StoreConfig } from "../config.ts";
 import { identityFile } from "../member/store-identity.ts";
 import { readFields } from "../read-fields.ts";
@@ -118,7 +118,7 @@ export class MembershipRecord {
   async #read(path: string): Promise<Fields | undefined> {
     try {
       const fields = await readFields(this.#disk, path);
-      return fields["checksum"] === undefined || hasWrongChecksum(fields) ? undefined : (fields as Fields);
+      return hasValidChecksum(fields) ? (fields as Fields) : undefined;
     } catch (error) {
       if (error instanceof AppError) return undefined;
       throw error;

@@ -2,7 +2,7 @@
 import { AppError } from "@keelson/base";
 import type { Clock, Disk, Telemetry } from "@keelson/ports";
 import { writeAtomically } from "@keelson/process";
-import { checkedJson, hasWrongChecksum, isDiskFull } from "@keelson/replication";
+import { checkedJson, hasValidChecksum, isDiskFull } from "@keelson/replication";
 import { readFields } from "../read-fields.ts";
 import { type RepairKind, repairKinds } from "./damage-note.ts";
 import { repairsKeptMax, repairsMax, repairWindowMs, valueRepairsMax } from "./limits.ts";
@@ -72,7 +72,7 @@ export class RepairHistory {
   async #read(): Promise<void> {
     const fields = await readFields(this.#options.disk, this.#path);
     const { repairs, isDiskFailing } = fields;
-    const isSound = Array.isArray(repairs) && !hasWrongChecksum(fields);
+    const isSound = Array.isArray(repairs) && hasValidChecksum(fields);
     this.#stored = isSound ? { repairs: repairs as Repair[], isDiskFailing: isDiskFailing === true } : { repairs: [] };
   }
 
