@@ -75,6 +75,8 @@ export type LocalCluster = {
   kubectl(...args: string[]): Promise<Ran>;
   kubectlApply(manifest: string): Promise<Ran>;
   etcdctl(...args: string[]): Promise<Ran>;
+  /** Runs `ctr images` against the containerd of each node, from outside, since a node does not see the host's files. */
+  ctrImages(...args: string[]): Promise<void>;
   status(): Promise<ClusterReport>;
   process(name: string): Promise<ProcessReport>;
   /** The process of a kind that leads right now. */
@@ -162,6 +164,12 @@ export async function startLocalCluster(
     kubectl: (...args) => run("kubectl", args, kubeconfig),
     kubectlApply: (manifest) => run("kubectl", ["apply", "-f", "-"], kubeconfig, manifest),
     etcdctl: (...args) => run("etcdctl", args, etcdctlEnvironment(report)),
+    ctrImages: async (...args) => {
+      for (const { address } of report.processes.filter(({ kind }) => kind === "runtime")) {
+        const { code, err } = await run("ctr", ["-a", address, "-n", "k8s.io", "images", ...args]);
+        if (code !== 0) throw new Error(`ctr images ${args.join(" ")} at ${address}: ${err}`);
+      }
+    },
     leader: (kind) =>
       eventually(`a leader among ${kind}`, async () =>
         (await status()).processes.find((entry) => entry.kind === kind && entry.role === "leader"),

@@ -35,11 +35,9 @@ beforeAll(async () => {
   disk = mountLoopDisk(join(scratch, "disk.img"), join(dataDir, "data", "node-1"));
   const images = join(scratch, "images");
   mkdirSync(images);
-  const flags = [...smallControlPlane, "--nodes=1", "--runtime=containerd", `--share-path=${images}`];
+  const flags = [...smallControlPlane, "--nodes=1", "--runtime=containerd"];
   cluster = await startLocalCluster(flags, dataDir, machine.enter);
-  const archive = await buildPostgresImage(images, programs);
-  const [enter = "", ...words] = cluster.report.nodes[0]?.enter ?? [];
-  await succeed(cluster.run(enter, [...words, "ctr", "-n", "k8s.io", "images", "import", archive]));
+  await cluster.ctrImages("import", await buildPostgresImage(images, programs));
 }, 300_000);
 
 afterAll(async () => {

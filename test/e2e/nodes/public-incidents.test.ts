@@ -86,10 +86,8 @@ describe.skipIf(whyNoMachine() !== undefined)(
       machine = createOfflineMachine(`keelson-stories-${process.pid}`);
       const flags = [...smallControlPlane, "--nodes=1", "--runtime=containerd"];
       cluster = await startLocalCluster(flags, join(home, "cluster"), machine.enter);
-      const { address = "" } = cluster.report.processes.find(({ kind }) => kind === "runtime") ?? {};
       const { archive } = await ensureTestImage(join(home, "images"));
-      const imported = await cluster.run("ctr", ["-a", address, "-n", "k8s.io", "images", "import", archive]);
-      if (imported.code !== 0) throw new Error(imported.err);
+      await cluster.ctrImages("import", archive);
       await applyAs(
         "ada",
         stories.map(([name]) => [name, { apiVersion: "v1", kind: "Namespace", metadata: { name } }]),

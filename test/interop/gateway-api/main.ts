@@ -89,11 +89,8 @@ async function loadEchoServer(cluster: LocalCluster): Promise<void> {
       layers: [[program("echo-basic", readFileSync(join(programs, "echo-basic")))]],
       config: { Entrypoint: ["/echo-basic"] },
     });
-    // A node does not see the host's files, so ctr runs on the host.
-    const { address = "" } = cluster.report.processes.find(({ kind }) => kind === "runtime") ?? {};
-    const images = ["-a", address, "-n", "k8s.io", "images"];
-    await succeed(cluster.run("ctr", [...images, "import", archive]));
-    await succeed(cluster.run("ctr", [...images, "tag", reference, ...names]));
+    await cluster.ctrImages("import", archive);
+    await cluster.ctrImages("tag", reference, ...names);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

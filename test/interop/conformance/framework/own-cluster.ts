@@ -39,20 +39,11 @@ export async function startOwnCluster(): Promise<OwnCluster> {
       dataDir,
       machine.enter,
     );
-    const image = await importTestImage(cluster);
+    const { archive, reference: image } = await ensureTestImage(join(dataDir, "test-images"));
+    await cluster.ctrImages("import", archive);
     return { kubeconfig: cluster.report.kubeconfig as string, image, enter: machine.enter, remove };
   } catch (error) {
     await remove();
     throw error;
   }
-}
-
-async function importTestImage({ dataDir, report, run }: LocalCluster): Promise<string> {
-  const image = await ensureTestImage(join(dataDir, "test-images"));
-  for (const { kind, address } of report.processes) {
-    if (kind !== "runtime") continue;
-    const { code, err } = await run("ctr", ["-a", address, "-n", "k8s.io", "images", "import", image.archive]);
-    if (code !== 0) throw new Error(`importing the test image at ${address}: ${err}`);
-  }
-  return image.reference;
 }
