@@ -84,16 +84,26 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
   });
   const members = (): Member[] =>
     names.map((name) => ({ name, clientPort: clientPort(name), pid: processes.processOf(name)?.pid ?? 0 }));
+  // Node's profiler sends SIGPROF, which kills the launcher if it arrives during execve. So the launcher takes no samples.
+  const launcherFlags = options.profileTo === undefined ? [] : ["--cpu-prof-interval=60000000"];
+  const launcher = [process.execPath, ...launcherFlags, join(checkout, storeCommand)];
   const start = (name: string, state: "new" | "existing" = "new"): void => {
     mkdirSync(processes.dataDir(name), { recursive: true, mode: 0o700 });
     processes.spawn(name, {
       cluster: names,
       state,
-      command: kind === "etcd" ? [options.etcd ?? "etcd"] : [process.execPath, join(checkout, storeCommand)],
+      command: kind === "etcd" ? [options.etcd ?? "etcd"] : launcher,
       flags: { "quota-backend-bytes": String(8 * 1024 ** 3), ...(tls && mutualTlsFlags(tls)), ...options.flags },
       env: { NODE_OPTIONS: nodeOptionsOf(options, name), ...options.env },
     });
   };
+  const answering = (name: string, limitMs = readyMs): Promise<void> =>
+    processes.ready([name], limitMs, () =>
+      callOnce(clientPort(name), etcdserverpb.KV.Range, { key: new Uint8Array([1]) }, tls).then(
+        () => true,
+        () => false,
+      ),
+    );
   const leader = (): Promise<Member> => storeLeader(members(), tls);
   const startReplacement = async (name: string, proxyPort?: number): Promise<bigint> => {
     const { Cluster } = etcdserverpb;
@@ -112,7 +122,7 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
   for (const name of names) start(name);
   const stop = (): Promise<void> => processes.stop("SIGTERM");
   try {
-    for (const name of names) await answering(clientPort(name), `${kind} ${name}`, tls);
+    for (const name of names) await answering(name);
   } catch (error) {
     await stop();
     throw error;
@@ -126,13 +136,13 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
     kill: async (name, signal) => void (await processes.end(name, signal)),
     restart: async (name, limitMs) => {
       start(name);
-      await answering(clientPort(name), `${kind} ${name}`, tls, limitMs);
+      await answering(name, limitMs);
     },
     startReplacement,
     expectRepairs: () => processes.expectRepairs(),
     replace: async (name) => {
       await startReplacement(name);
-      await answering(clientPort(name), `${kind} ${name}`, tls, replacedMs);
+      await answering(name, replacedMs);
     },
     stop,
   };
@@ -161,17 +171,4 @@ function nodeOptionsOf(options: ClusterOptions, name: string): string {
       ? []
       : ["--cpu-prof", `--cpu-prof-dir=${options.profileTo}`, `--cpu-prof-name=${name}.cpuprofile`];
   return [process.env["NODE_OPTIONS"] ?? "", ...(options.nodeFlags ?? []), ...profile].join(" ");
-}
-
-async function answering(port: number, what: string, tls: TlsFiles | undefined, limitMs = readyMs): Promise<void> {
-  const until = performance.now() + limitMs;
-  for (;;) {
-    try {
-      await callOnce(port, etcdserverpb.KV.Range, { key: new Uint8Array([1]) }, tls);
-      return;
-    } catch (error) {
-      if (performance.now() > until) throw new Error(`${what} does not answer`, { cause: error });
-      await sleep(20);
-    }
-  }
 }
