@@ -140,31 +140,38 @@ test.skipIf(!onPath("kubectl"))(
   },
 );
 
-test.skipIf(!onPath("kubectl"))("a lone control plane waits for a backup", { timeout: 600_000 }, async () => {
-  const lab = new MachineLab("127.9.131");
-  const only = lab.machine("cp-1");
-  onTestFinished(() => lab.close([only]));
-  await lab.init(only);
-  outputOf(await lab.kubectl(only, "create", "configmap", "kept"), []);
-  const backup = join(only.root, "backup.enc");
-  outputOf(await keelson("backup", backup, "--data-dir", only.dataDir), []);
-  const expectWaiting = async (): Promise<void> => {
+describe.skipIf(!onPath("kubectl"))("a lone control plane waits for a backup", { timeout: 600_000 }, () => {
+  async function expectRestoreAfter(erase: (lab: MachineLab, only: LabMachine) => Promise<unknown>): Promise<void> {
+    const lab = new MachineLab("127.9.131");
+    const only = lab.machine("cp-1");
+    onTestFinished(() => lab.close([only]));
+    await lab.init(only);
+    outputOf(await lab.kubectl(only, "create", "configmap", "kept"), []);
+    const backup = join(only.root, "backup.enc");
+    outputOf(await keelson("backup", backup, "--data-dir", only.dataDir), []);
+
+    await erase(lab, only);
     const status = async (): Promise<string> => (await keelson("status", "--data-dir", only.dataDir)).out;
     await expect.poll(status, patience).toMatch(/knows no other member[^]*keelson restore FILE/);
     await sleep(5_000);
-    expect((await runCommand("find", [join(only.dataDir, "data/store"), "-type", "f"])).out).toBe("");
-  };
+    // The member has made no identity, WAL or database.
+    const files = await runCommand("find", [join(only.dataDir, "data/store"), "-type", "f", "-printf", "%P\\n"]);
+    expect(["", ".gitignore", "lock", "damage.json"]).toEqual(expect.arrayContaining(files.out.split("\n")));
+
+    outputOf(await keelson("restore", backup, "--root", only.root), []);
+    outputOf(await lab.kubectl(only, "get", "configmap", "kept"), []);
+  }
 
   // The member still has the flags that have created the cluster, and restarts itself with them.
-  await runCommand("rm", ["-rf", join(only.dataDir, "data/store")]);
-  await expectWaiting();
+  test("if its store is erased while it runs", () =>
+    expectRestoreAfter((_, only) => runCommand("rm", ["-rf", join(only.dataDir, "data/store")])));
 
-  lab.powerCut(only);
-  await runCommand("rm", ["-rf", only.dataDir]);
-  lab.boot(only);
-  await expectWaiting();
-  expect(readFileSync(join(only.root, "etc/keelson/machine.json"), "utf8")).toContain('"state": "existing"');
-
-  outputOf(await keelson("restore", backup, "--root", only.root), []);
-  outputOf(await lab.kubectl(only, "get", "configmap", "kept"), []);
+  test("if it is erased while it is off", () =>
+    expectRestoreAfter(async (lab, only) => {
+      lab.powerCut(only);
+      await runCommand("rm", ["-rf", only.dataDir]);
+      lab.boot(only);
+      const settings = (): string => readFileSync(join(only.root, "etc/keelson/machine.json"), "utf8");
+      await expect.poll(settings, patience).toContain('"state": "existing"');
+    }));
 });
