@@ -98,6 +98,7 @@ function ensureNightlyPrograms() {
   ensureTools({ haproxy: "haproxy", nginx: "nginx" });
   ensureCrictl();
   ensureFromCondaForge("helm");
+  ensureFromCondaForge("kube-apiserver");
 }
 
 function ensureVmPrograms() {
