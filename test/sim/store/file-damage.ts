@@ -2,6 +2,7 @@
 // damage.ts decides when, and on which member.
 import { basename } from "node:path/posix";
 import { emptyBytes, type Prng } from "@keelson/base";
+import { currentGeneration } from "@keelson/mvcc";
 import { parseSegmentName } from "@keelson/wal";
 import type { Database, FileCopies } from "./machine-files.ts";
 import type { Member } from "./members.ts";
@@ -140,15 +141,20 @@ function placesOf(value: string, { storage: { files } }: Database): { name: stri
 
 function harmValueLog({ victim, prng }: Scene, harm: Harm): ReturnType<FileDamage["plant"]> {
   const { database } = victim.machine;
-  const files = database?.storage.files;
-  if (files === undefined || files.list().length === 0) return undefined;
+  if (database === undefined || database.storage.files.list().length === 0) return undefined;
+  const { files } = database.storage;
   const name = prng.pick(files.list());
   const offset = prng.below(Math.max(1, files.open(name)?.size ?? 0));
   if (harm === "flipped") files.flip(name, offset, prng.below(8));
   else files.cut(name, harm === "cut" ? offset : undefined);
   // A start that succeeds without the file shows that a crash had left it over.
   const mayBeNeeded = harm === "deleted" ? victim.untilCaughtUp() : (): boolean => true;
-  const lasts = (): boolean => victim.machine.database === database && files.isHarmed(name) && mayBeNeeded();
+  // A snapshot replaces a whole generation of files, and the member need not miss one of those.
+  const generation = currentGeneration(database.storage);
+  const isReplaced = (): boolean =>
+    harm === "deleted" && name.startsWith(`${generation}.`) && currentGeneration(database.storage) !== generation;
+  const lasts = (): boolean =>
+    victim.machine.database === database && files.isHarmed(name) && mayBeNeeded() && !isReplaced();
   return { lasts, mustBeFound: harm !== "flipped" };
 }
 
