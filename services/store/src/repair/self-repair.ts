@@ -174,6 +174,8 @@ export class SelfRepair {
     const isEmpty = await isEmptyDirectory(disk, this.#config);
     this.#wasEmpty = isEmpty;
     if (note !== undefined && (isOverruled || !note.isLasting)) await removeNote(disk, dataDir);
+    // The last process may have been killed while it removed a note. A power cut must not bring that note back.
+    if (note === undefined && !isEmpty) await disk.syncDirectory(dataDir);
     if (isOverruled) return undefined;
     this.#history.requireSoundDisk();
     if (!isEmpty) return note;
