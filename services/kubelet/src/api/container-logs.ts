@@ -22,11 +22,13 @@ export async function streamLogs(stream: LogStream): Promise<void> {
   const files = new LogFiles(disk, path);
   const lines = new LogLines(options);
   try {
-    if (options.tailLines !== undefined) await files.seekTail(options.tailLines);
+    const tailBytes = options.tailLines === undefined ? Infinity : await files.seekTail(options.tailLines);
+    // Without follow, lines that are written from now on would make the tail too long.
+    const bytesMax = options.follow ? Infinity : tailBytes;
     for (;;) {
       // Check before reading, so that an exiting container's last output is not missed.
       const living = stream.living();
-      await copy(files, lines, response);
+      await copy(files, lines, response, bytesMax);
       if (!options.follow || !living || lines.full || response.closed || scope.stopped) break;
       await scope.sleep(logPollMs);
     }
@@ -36,10 +38,11 @@ export async function streamLogs(stream: LogStream): Promise<void> {
   }
 }
 
-async function copy(files: LogFiles, lines: LogLines, response: HttpResponse): Promise<void> {
-  while (!lines.full && !response.closed) {
-    const piece = await files.read();
+async function copy(files: LogFiles, lines: LogLines, response: HttpResponse, bytesMax: number): Promise<void> {
+  for (let left = bytesMax; left > 0 && !lines.full && !response.closed;) {
+    const piece = (await files.read()).subarray(0, left);
     if (piece.length === 0) return;
+    left -= piece.length;
     const out = lines.push(piece);
     if (out.length > 0 && !response.write(out)) await response.drained();
   }

@@ -31,8 +31,8 @@ export class LogFiles {
     this.#current = path.slice(slash + 1);
   }
 
-  /** Begins with the last `lines` written lines. */
-  async seekTail(lines: number): Promise<void> {
+  /** Begins with the last `lines` written lines. Resolves with the number of bytes that they take in the files. */
+  async seekTail(lines: number): Promise<number> {
     const names = [...(await this.#listRotated()), this.#current];
     const finder = new LogTail(lines);
     const sizes: number[] = [];
@@ -45,11 +45,13 @@ export class LogFiles {
       await file?.close();
       if (fromEnd !== undefined) break;
     }
-    let left = fromEnd ?? finder.begin() ?? sizes.reduce((sum, size) => sum + size, 0);
+    const tailBytes = fromEnd ?? finder.begin() ?? sizes.reduce((sum, size) => sum + size, 0);
+    let left = tailBytes;
     let back = 0;
     while (left > (sizes[back] ?? left)) left -= sizes[back++] ?? 0;
     this.#next = names.slice(names.length - 1 - back);
     this.#start = (sizes[back] ?? 0) - left;
+    return tailBytes;
   }
 
   /** Opens the first file now, so that it stays readable if it is deleted. */

@@ -54,7 +54,7 @@ function fileSource(disk: Disk, path: string, { tailLines }: LogOptions): Source
       offset ??= tailLines === undefined ? 0 : await startOfTail(file, size, tailLines);
       if (size < offset) offset = 0; // rotation has emptied it
       while (offset < size) {
-        const piece = await file.read(offset, logReadBytesMax);
+        const piece = await file.read(offset, Math.min(logReadBytesMax, size - offset));
         // An unfinished line waits for its end. One that is longer than a piece is split.
         const length = piece.lastIndexOf(10) + 1 || (piece.length === logReadBytesMax ? piece.length : 0);
         if (length === 0) return;
