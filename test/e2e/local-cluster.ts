@@ -165,7 +165,9 @@ export async function startLocalCluster(
     kubectlApply: (manifest) => run("kubectl", ["apply", "-f", "-"], kubeconfig, manifest),
     etcdctl: (...args) => run("etcdctl", args, etcdctlEnvironment(report)),
     ctrImages: async (...args) => {
-      for (const { address } of report.processes.filter(({ kind }) => kind === "runtime")) {
+      const runtimes = report.processes.filter(({ kind }) => kind === "runtime");
+      if (runtimes.length === 0) throw new Error("this cluster has no containerd");
+      for (const { address } of runtimes) {
         const { code, err } = await run("ctr", ["-a", address, "-n", "k8s.io", "images", ...args]);
         if (code !== 0) throw new Error(`ctr images ${args.join(" ")} at ${address}: ${err}`);
       }
