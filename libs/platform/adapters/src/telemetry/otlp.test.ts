@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
+import { diag } from "@opentelemetry/api";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { exportQueueMax } from "./limits.ts";
 import { createNodeTelemetry, type NodeTelemetry } from "./telemetry.ts";
@@ -154,12 +155,21 @@ test("a collector that rejects everything costs one warning, and the shutdown su
   await expect.poll(() => stderr.match(/OTLP export has a problem/g)).toHaveLength(1);
 });
 
-test("a collector that never answers does not hold up the shutdown", async () => {
+test("a collector that never answers costs one warning, and does not hold up the shutdown", async () => {
   const { telemetry } = await start({}, null);
   telemetry.span("lost").end();
   // Without the limit, the exporter's own timeout outlives this test.
   await expect(telemetry.shutdown()).resolves.toBeUndefined();
+  expect(stderr.match(/OTLP export has a problem/g)).toHaveLength(1);
 }, 5_000);
+
+test("what the SDK reports after the shutdown is not logged", async () => {
+  const { telemetry } = await start({});
+  await telemetry.shutdown();
+  const before = stderr;
+  diag.error("metrics export failed");
+  expect(stderr).toBe(before);
+});
 
 test("without an endpoint no module of OpenTelemetry is loaded", () => {
   const script = `

@@ -1,5 +1,6 @@
 // Starts the export of the signals that are switched on, and loads only their parts of the OpenTelemetry SDK. The exporters read
 // the variables for headers, certificates, compression and timeouts themselves.
+import { setTimeout as sleep } from "node:timers/promises";
 import { diag, DiagLogLevel } from "@opentelemetry/api";
 import { detectResources, resourceAttributesEnvDetector, resourceFromAttributes } from "@opentelemetry/resources";
 import { messageOf, productVersion } from "@keelson/base";
@@ -20,12 +21,17 @@ export type OtlpSource = {
 export type OtlpExport = {
   readonly span: Telemetry["span"] | undefined;
   readonly onLine: LoggerOptions["onLine"];
-  /** Exports what is queued, for at most `shutdownMsMax`. Never rejects. */
+  /** Exports what is queued, for at most `shutdownMsMax`. Never rejects. Nothing is logged after it. */
   shutdown(): Promise<void>;
 };
 
 export async function startOtlp(settings: OtlpSettings, source: OtlpSource): Promise<OtlpExport> {
-  const warn = rateLimitedWarning(source.logger);
+  const logWarning = rateLimitedWarning(source.logger);
+  let hasShutDown = false;
+  // The SDK cannot cancel an export. One that the shutdown gave up on fails seconds later.
+  const warn = (problem: unknown): void => {
+    if (!hasShutDown) logWarning(problem);
+  };
   const ignore = (): void => undefined;
   diag.setLogger(
     { error: warn, warn, info: ignore, debug: ignore, verbose: ignore },
@@ -48,8 +54,9 @@ export async function startOtlp(settings: OtlpSettings, source: OtlpSource): Pro
     onLine: logs?.onLine,
     shutdown: async () => {
       const flushes = [traces, logs, metrics].map(async (signal) => await signal?.shutdown().catch(warn));
-      const limit = new Promise<void>((resolve) => setTimeout(resolve, shutdownMsMax).unref());
-      await Promise.race([Promise.all(flushes), limit]);
+      const outcome = await Promise.race([Promise.all(flushes), sleep(shutdownMsMax, "late", { ref: false })]);
+      if (outcome === "late") warn(`the last export did not finish within ${shutdownMsMax} ms`);
+      hasShutDown = true;
     },
   };
 }
