@@ -3,6 +3,7 @@
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, globSync, mkdirSync, renameSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { utf8 } from "@keelson/base";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { expect, onTestFinished, test } from "vitest";
@@ -196,6 +197,29 @@ test("a replica returns as a replica, and the first member of a grown store foun
   await expect.poll(async () => (await store.channel(1).unary(KV.Range, { key })).count, patiently).toBe(1);
   expect(await store.channel(4).unary(storepb.Replicas.Status, {})).toMatchObject({ isReplica: true });
   expect((await store.channel(1).unary(Cluster.MemberList, { linearizable: true })).members).toHaveLength(4);
+});
+
+test("a replica that is killed between its removal and its addition still returns", async () => {
+  const { store } = await start();
+  const joining = { join: [1, 2, 3, 4] };
+  await retried(() => store.channel(1).unary(storepb.Replicas.Add, { peerUrls: [store.peerUrl(4)] }));
+  store.spawn(4, joining);
+  await store.ready();
+  // While a voter has been silent for an election timeout, a learner can be removed, but none can be added.
+  await store.kill(3);
+  await sleep(3_000);
+  await store.kill(4);
+  store.loseDisk(4);
+  store.spawn(4, joining);
+  const members = async () => (await store.channel(1).unary(Cluster.MemberList, { linearizable: true })).members;
+  await expect.poll(members, patiently).toHaveLength(3);
+
+  await store.kill(4);
+  store.spawn(3);
+  store.spawn(4, joining);
+  await store.ready();
+  expect(await store.channel(4).unary(storepb.Replicas.Status, {})).toMatchObject({ isReplica: true });
+  expect(await members()).toHaveLength(4);
 });
 
 test(

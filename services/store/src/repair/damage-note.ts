@@ -30,6 +30,8 @@ export type DamageNote = {
   readonly wasEmpty?: boolean;
   /** The database has been set aside, and `data/` is an unfinished new one. */
   readonly isSetAside?: boolean;
+  /** The hexadecimal ID under which the member was a learner. It has asked for its replacement, so it may be removed by now. */
+  readonly lostLearner?: string;
 };
 
 export const damageNoteFile = "damage.json";

@@ -1,6 +1,6 @@
 // Returns a member that has lost its WAL to the cluster, as a new member. It has forgotten its votes and acknowledgements,
 // so its old ID must never count again. A sound peer proposes the replacement (peer-service.ts), which needs a quorum
-// of the others. No file is touched until that is committed.
+// of the others. None of its data is touched until that is committed.
 import { AppError, messageOf } from "@keelson/base";
 import { RpcError, type RpcRegistration, rpcStatus, unary } from "@keelson/ports";
 import { hexId, isReplica, type Member, memberIdFrom, readLogOwner } from "@keelson/replication";
@@ -28,7 +28,7 @@ export class Rejoin {
   readonly #random: bigint;
   /** The member to replace, as last seen. A learner leaves the membership before its successor is added. */
   #lost: Member | undefined;
-  #isReplaced = false;
+  #isOldIdLost = false;
 
   static async create(parts: RepairParts, survey: PeerSurvey): Promise<Rejoin> {
     const { disk } = parts.world;
@@ -46,15 +46,19 @@ export class Rejoin {
     this.#survey = survey;
     this.#owners = owners;
     this.#random = new DataView(parts.world.entropy.bytes(8).slice().buffer).getBigUint64(0);
+    const { note, config } = parts;
+    if (note.lostLearner === undefined) return;
+    const id = BigInt(`0x${note.lostLearner}`);
+    this.#lost = { id, name: config.name, peerUrls: config.advertisePeerUrls, clientUrls: [], isLearner: true };
   }
 
   get registration(): RpcRegistration {
     return unary(storepb.PeerRepair.Identify, async () => ({ id: this.#id }));
   }
 
-  /** The replacement is committed, so the old ID is of no use any more. */
-  get isReplaced(): boolean {
-    return this.#isReplaced;
+  /** The old ID is removed, or may be, so mended files would be of no use. */
+  get isOldIdLost(): boolean {
+    return this.#isOldIdLost;
   }
 
   get #id(): bigint {
@@ -90,6 +94,11 @@ export class Rejoin {
     if (lost === undefined) throw unrepairable(note, "the cluster has no member with this name and peer URL: add one");
     this.#requireOwnDirectory(lost, answers);
     if (!mayReplace) return "a member that has the damaged entries";
+    if (lost.isLearner && lost.id !== this.#lost?.id) {
+      // The removal can succeed and the addition fail. After a restart, only the note then knows that it was a member.
+      await this.#parts.keepNote({ kind: "member", lostLearner: hexId(lost.id) });
+      this.#isOldIdLost = true;
+    }
     this.#lost = lost;
     return this.#askForReplacement(lost, answers);
   }
@@ -129,7 +138,7 @@ export class Rejoin {
         await atPeer(this.#parts, url, (peer) =>
           peer.unary(storepb.PeerRepair.Rejoin, request, { timeoutMs: peerChangeMs }),
         );
-        this.#isReplaced = true;
+        this.#isOldIdLost = true;
         return "the replacement to be applied";
       } catch (error) {
         if (!(error instanceof RpcError)) throw error;
