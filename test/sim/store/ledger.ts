@@ -91,8 +91,10 @@ export class Ledger {
       if (applied > commitIndex && state.appliedTerm <= group.status().term)
         this.#context.reached("applied ahead of commit");
     };
-    // Reading everything would find the damage that the member must find by itself.
-    const stored = mayBeDamaged ? [] : state.scanRevisions(Math.max(state.compactedRevision, 2), 1_000_000);
+    // Reading everything would find the damage that the member must find by itself. But its start may have been the
+    // first to apply some revisions, and nobody was observing it yet.
+    const first = Math.max(state.compactedRevision, mayBeDamaged ? this.head + 1 : 2);
+    const stored = first > state.revision ? [] : state.scanRevisions(first, 1_000_000);
     for (const record of stored) this.#take(name, record);
     look();
     node.events.onApplied(look);
