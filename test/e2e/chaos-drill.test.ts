@@ -57,8 +57,8 @@ async function restarts(): Promise<number> {
 
 async function expectNoDrillNamespace(): Promise<void> {
   const { out } = await runBlock("keelson kubectl get namespaces");
-  expect(out).toContain("kube-system");
-  expect(out).not.toContain("keelson-drill-");
+  expect(out).toMatch(/^kube-system /m);
+  expect(out).not.toMatch(/^keelson-drill-/m);
 }
 
 /** Starts a drill, and resolves when it has killed the store's leader. */
@@ -91,7 +91,7 @@ describe.skipIf(!onPath("kubectl"))("on a local cluster (skipped without kubectl
 
   test("kill leader names the killed member and another that leads", async () => {
     expect(started.out).toMatch(
-      /killed (store-\d) .*\n(?!\1)store-\d is the leader now\nconfigmap\/still-here created/,
+      /killed (store-\d) .*\n(?!\1)store-\d is the leader now\nCluster: .*\nconfigmap\/still-here created/,
     );
     expect(await restarts()).toBe(1);
   });
