@@ -59,6 +59,9 @@ export class CheckedDatabase {
     const database = new CheckedDatabase(directory, onDamage);
     try {
       yield* database.#checkAll(maySkipSums);
+      // Creating a tree blocks the process until the disk has synced, so a new database does it now. One of an earlier
+      // release waits for its first commit: the start may still be refused, and the disk may be full.
+      if (database.treeNames.length === 0) database.#sumWriter = openTree(database.root, sumTree);
       return database;
     } catch (error) {
       database.close().catch(() => {}); // the damage is the better explanation
