@@ -28,7 +28,7 @@ export class Rejoin {
   readonly #random: bigint;
   /** The member to replace, as last seen. A learner leaves the membership before its successor is added. */
   #lost: Member | undefined;
-  #isOldIdLost = false;
+  #mayBeRemoved = false;
 
   static async create(parts: RepairParts, survey: PeerSurvey): Promise<Rejoin> {
     const { disk } = parts.world;
@@ -56,9 +56,9 @@ export class Rejoin {
     return unary(storepb.PeerRepair.Identify, async () => ({ id: this.#id }));
   }
 
-  /** The old ID is removed, or may be, so mended files would be of no use. */
-  get isOldIdLost(): boolean {
-    return this.#isOldIdLost;
+  /** The cluster has removed the old member ID, or may have, so the member must not start under it again. */
+  get mayBeRemoved(): boolean {
+    return this.#mayBeRemoved;
   }
 
   get #id(): bigint {
@@ -97,7 +97,7 @@ export class Rejoin {
     if (lost.isLearner && lost.id !== this.#lost?.id) {
       // The removal can succeed and the addition fail. After a restart, only the note then knows that it was a member.
       await this.#parts.keepNote({ kind: "member", lostLearner: hexId(lost.id) });
-      this.#isOldIdLost = true;
+      this.#mayBeRemoved = true;
     }
     this.#lost = lost;
     return this.#askForReplacement(lost, answers);
@@ -138,7 +138,7 @@ export class Rejoin {
         await atPeer(this.#parts, url, (peer) =>
           peer.unary(storepb.PeerRepair.Rejoin, request, { timeoutMs: peerChangeMs }),
         );
-        this.#isOldIdLost = true;
+        this.#mayBeRemoved = true;
         return "the replacement to be applied";
       } catch (error) {
         if (!(error instanceof RpcError)) throw error;

@@ -23,7 +23,7 @@ export async function repairLog(parts: RepairParts): Promise<boolean> {
   // Another member may be mending its own WAL, and lack an entry that this one has.
   if (mend !== undefined) registrations.push(readEntryService(mend.clusterId, (index) => mend.wal.entryAt(index)));
   const attempt = async (forMs: number): Promise<string | undefined> => {
-    if (mend === undefined || rejoin.isOldIdLost) return rejoin.attempt(forMs, { mayReplace: true });
+    if (mend === undefined || rejoin.mayBeRemoved) return rejoin.attempt(forMs, { mayReplace: true });
     // Peers that are only just starting would replace this member a moment after they have failed to supply an entry.
     let isRefused = false;
     const fetch = async (wanted: WantedEntry): Promise<LoggedEntry | undefined> => {
