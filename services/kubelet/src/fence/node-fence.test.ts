@@ -251,6 +251,20 @@ test("a kubelet that stops releases the pod, unless it cannot tell the cluster",
   }
 });
 
+test("a kubelet that stops releases a pod whose first declaration has an unknown outcome", async () => {
+  const node = await TestNode.start();
+  await Promise.all([node.fence.withdraw(), node.clock.advance(100)]);
+  await node.killKubelet();
+  node.api.fault = (verb, type) => (verb === "patch" && type === resources.nodes ? apiDown() : undefined);
+  await node.startKubelet();
+  expect(node.kernel.rules?.addresses).toEqual([address]);
+  node.api.fault = undefined;
+  await Promise.all([node.fence.withdraw(), node.clock.advance(100)]);
+  await node.killKubelet();
+  expect(await node.traffic(10_000)).toBe("always");
+  expect(fenceLeaseOf(await node.object())).toBeUndefined();
+});
+
 test("while a change of witnesses has an unknown outcome, neither list alone renews the lease", async () => {
   const node = await TestNode.start();
   node.api.lost = (verb, type) => (verb === "patch" && type === resources.nodes ? 60_000 : undefined);

@@ -170,7 +170,7 @@ export class NodeFence implements PodFence {
   async #declare(node: Node): Promise<void> {
     const declared = fenceLeaseOf(node);
     const uids = this.#isWithdrawing ? [] : this.#fenceable.uids(declared?.pods.map(({ uid }) => uid) ?? []);
-    if (uids.length === 0) return declared === undefined ? undefined : await this.#write(node, undefined);
+    if (uids.length === 0) return await this.#declareNothing(node);
     const pods = uids.map((uid) => ({ uid, ips: this.#addressesOf(uid) }));
     const wanted = { pods, witnesses: proposedWitnessesOf(node), bootId: this.#world.bootId };
     if (jsonEqual(wanted, declared)) return;
@@ -188,6 +188,12 @@ export class NodeFence implements PodFence {
       throw error;
     }
     await this.#write(node, wanted);
+  }
+
+  async #declareNothing(node: Node): Promise<void> {
+    if (fenceLeaseOf(node) !== undefined) await this.#write(node, undefined);
+    // Only a new version of the Node rules out a pending write. The next round removes this empty lease.
+    else if (this.#record.state.leases.length > 0) await this.#write(node, { pods: [], witnesses: [] });
   }
 
   async #write(node: Node, lease: FenceLease | undefined): Promise<void> {
