@@ -31,6 +31,9 @@ export class Totals {
   }
 }
 
+/** A loop that waits for no event would never reach the scheduler's limit on events. */
+const seedMaxMs = 300_000;
+
 /** Runs the simulator with `args` in `workers` processes; resolves when all have ended. */
 export async function runWorkers(
   workers: number,
@@ -51,8 +54,19 @@ function runWorker(
     env: { ...process.env, SIM_WORKER: `${worker}/${workers}` },
     stdio: ["ignore", "pipe", "inherit"],
   });
-  createInterface({ input: child.stdout }).on("line", (line) => onReport(JSON.parse(line) as SeedReport));
   return new Promise((resolve, reject) => {
+    let place = `the first seed of worker ${worker}`;
+    const watchdog = setTimeout(() => {
+      child.kill("SIGKILL");
+      reject(new Error(`${place} did not end within ${seedMaxMs / 60_000} min`));
+    }, seedMaxMs).unref();
+    createInterface({ input: child.stdout }).on("line", (line) => {
+      const report = JSON.parse(line) as SeedReport;
+      place = `seed ${report.seed + workers}`;
+      watchdog.refresh();
+      onReport(report);
+    });
+    child.on("exit", () => clearTimeout(watchdog));
     child.on("error", reject);
     child.on("close", (code) => (code === 0 ? resolve() : reject(new Error(`a worker ended with ${code}`))));
   });
