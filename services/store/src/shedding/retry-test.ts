@@ -4,7 +4,8 @@
 // call that keeps coming back.
 //
 // A retry that is only late must not seem gone, whether the link is slow or either end pauses. So time is counted in
-// steps. A step begins with a ping, and ends with the first call that arrives `retryStepMs` after the pong:
+// steps. A step begins with a ping, and ends with the first call that arrives `retryStepMs` after the pong. The first
+// step needs no ping, since nothing was refused before it:
 //
 //   step 1   a call is refused
 //   step 2   its pong shows that the client has read the refusal
@@ -58,8 +59,9 @@ export class RetryTest {
       this.#step++;
       const verdict = this.#judge(nowMs);
       if (verdict !== undefined) return verdict;
-      this.#stepEndsMs = Number.POSITIVE_INFINITY;
-      this.#ping();
+      const isFirstStep = this.#calls.size === 0;
+      this.#stepEndsMs = isFirstStep ? nowMs + retryStepMs : Number.POSITIVE_INFINITY;
+      if (!isFirstStep) this.#ping();
     }
     if ((call.timeoutMs ?? Infinity) < refusableTimeoutMinMs) return "serve";
     if (known === undefined && this.#calls.size < testedCallsMax)
