@@ -4,6 +4,8 @@ import { percentile } from "../../test/harness/percentile.ts";
 import type { Violation } from "../contract.ts";
 import type { GoCall } from "../traffic/go-client.ts";
 
+/** The calls in this time before the sickness give the healthy latency. */
+export const healthyMs = 4_000;
 export const graceMs = 3_000;
 const watchLagMaxMs = 1_000;
 /** The p99 may be this multiple of the healthy one, or the minimum. */
@@ -23,7 +25,9 @@ export function checkGoCalls(
 ): GoVerdict {
   const balanced = calls.filter(({ kind }) => kind !== "sole");
   const counted = balanced.filter(({ beganMs }) => beganMs >= sick.fromMs + graceMs && beganMs < sick.toMs);
-  const healthyP99Ms = p99(balanced.filter(({ endedMs }) => endedMs < sick.fromMs));
+  const healthyP99Ms = p99(
+    balanced.filter(({ endedMs }) => endedMs >= sick.fromMs - healthyMs && endedMs < sick.fromMs),
+  );
   const watchLagMs = counted
     .filter(({ kind, error }) => kind !== "get" && error === undefined)
     .reduce((worst, { endedMs, watchedMs }) => Math.max(worst, watchedMs === 0 ? Infinity : watchedMs - endedMs), 0);

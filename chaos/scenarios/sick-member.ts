@@ -1,7 +1,7 @@
 // One member is sick but alive, as the leader or as a follower, and etcd's unchanged Go client must not notice.
 import { must } from "@keelson/base";
 import { healthpb } from "@keelson/wire";
-import { checkGoCalls, graceMs } from "../checkers/go-calls.ts";
+import { checkGoCalls, graceMs, healthyMs } from "../checkers/go-calls.ts";
 import type { Scenario, StoreStage } from "../contract.ts";
 import type { PeerProxies } from "../faults/peer-proxy.ts";
 import { starve } from "../faults/starve.ts";
@@ -16,8 +16,8 @@ type Sickness = {
   readonly begin: (stage: StoreStage, member: string) => Promise<() => unknown>;
 };
 
-/** The Go client's calls in this time give the healthy latency. */
-const healthyMs = 4_000;
+/** Until the members' code is compiled, their latency is five times the usual one. */
+const warmUpMs = 10_000;
 const recoveryLimitMs = 15_000;
 const healthTimeoutMs = 2_000;
 
@@ -87,7 +87,7 @@ async function makeSick(stage: StoreStage, sickness: Sickness, role: "leader" | 
   const endpoints = [member, ...store.others(member)].map((name) => store.endpoint(name));
   const sick = { fromMs: 0, toMs: 0 };
   const calls = await withGoClient(endpoints, async () => {
-    await stage.sleep(healthyMs);
+    await stage.sleep(warmUpMs + healthyMs);
     let end = (): unknown => undefined;
     await stage.fault(`${member} ${sickness.fault}`, async () => (end = await sickness.begin(stage, member)), "not");
     sick.fromMs = Date.now();

@@ -21,6 +21,10 @@ test("a failure in the first seconds does not count", () => {
   });
 });
 
+test("calls during the warm-up do not raise the limit", () => {
+  expect(checkGoCalls([call(-4_000, { endedMs: -3_100 }), ...sound], sick).p99LimitMs).toBe(150);
+});
+
 test.each([
   [call(4_000, { error: "late" }), "1 calls of the client that knows all members failed: late"],
   [
