@@ -41,6 +41,7 @@ export async function runClusterScenario(scenario: ClusterScenario, options: Run
     await objects.start();
     await pods.start();
     await sleep(warmUpMs);
+    while (countAcknowledged(objects.operations) < operationsBeforeFaultsMin) await objects.acknowledged(answerLimitMs);
     const record = createStage({
       prng: prng.fork("faults"),
       seconds: options.seconds,
@@ -101,9 +102,6 @@ export async function runClusterScenario(scenario: ClusterScenario, options: Run
         ...(unharmed ? ["writes"] : []),
       ],
       violations: [
-        ...(acknowledgedBefore(operations, faultsFromMs) < operationsBeforeFaultsMin
-          ? report("harness", ["too little traffic before the first fault"])
-          : []),
         ...(unharmed ? report("writes", serverErrors(operations)) : []),
         ...record.violations,
         ...observer.violations,
@@ -150,8 +148,8 @@ export async function runClusterScenario(scenario: ClusterScenario, options: Run
   }
 }
 
-function acknowledgedBefore(operations: readonly Operation[], atMs: number): number {
-  return operations.filter(({ outcome, returnMs }) => outcome === "ok" && returnMs < atMs).length;
+function countAcknowledged(operations: readonly Operation[]): number {
+  return operations.filter(({ outcome }) => outcome === "ok").length;
 }
 
 /** Calls that a server answered with an error of its own. */
