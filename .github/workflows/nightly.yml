@@ -19,6 +19,7 @@ jobs:
             e2e-store,
             e2e-history,
             e2e-commands,
+            e2e-incidents,
             machines-upgrades,
             machines-recovery,
             machines-network,

@@ -62,6 +62,7 @@ export const nightlyParts: readonly NightlyPart[] = [
       35,
       "the packages, the manual and its tour, local clusters, test clusters and keelson chaos",
     ),
+    testFiles("e2e-incidents", 6, "problems and alerts, why, undo, forget and the MCP server, on local clusters"),
   ]),
   ...tier("machines", [
     testFiles("machines-upgrades", 40, "several machines: upgrades, reboots, new settings and a new CA"),

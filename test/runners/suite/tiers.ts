@@ -69,6 +69,8 @@ export const groups: readonly Group[] = [
       "test/e2e/projects/*.test.ts",
     ],
   },
+  // The release check runs these too.
+  { name: "e2e-incidents", tier: "slow", include: ["test/e2e/{forget,history,mcp,problems}.test.ts"] },
   {
     name: "long",
     tier: "ci",
@@ -82,8 +84,8 @@ export const groups: readonly Group[] = [
     name: "tools",
     tier: "ci",
     include: [
-      "test/e2e/{continuous-backup,custom-resources,history,kubectl,mcp,secret-marker,trace}.test.ts",
-      "test/e2e/{earlier-history,forget,large-integers,local-backup,local-defaults,open-ports}.test.ts",
+      "test/e2e/{continuous-backup,custom-resources,kubectl,secret-marker,trace}.test.ts",
+      "test/e2e/{earlier-history,large-integers,local-backup,local-defaults,open-ports}.test.ts",
     ],
     batch: "clusters",
   },

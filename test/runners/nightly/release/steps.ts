@@ -40,6 +40,7 @@ export function releaseSteps(version: string): readonly ReleaseStep[] {
         ["test/run.ts", "test/e2e/manual.test.ts"],
       ],
     },
+    { name: "incidents", selection: "e2e-incidents", commands: () => [["test/run.ts"]] },
     {
       name: "upgrade",
       selection: "machines",
