@@ -35,6 +35,7 @@ describe("constrained impersonation", () => {
     await server.grant("bot", "impersonate-on:user-info:list impersonate-on:serviceaccount:list", "", "pods");
     expect(await actAs("ada", `${core}/pods`, { "impersonate-group": "staff" })).toBe(200);
     expect(await actAs("ada", `${core}/pods`, { "impersonate-group": "system:masters" })).toBe(403);
+    expect(await actAs("ada", `${core}/pods`, { "impersonate-group": "" })).toBe(403);
     expect(await actAs(account, `${core}/pods`)).toBe(403);
     expect(await actAs("system:node:n1", `${core}/pods`)).toBe(403);
     await server.grant("bot", "impersonate:serviceaccount", authentication, "serviceaccounts", "default");

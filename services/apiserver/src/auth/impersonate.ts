@@ -67,8 +67,9 @@ function modesFor(requester: UserInfo, wanted: UserInfo): readonly Mode[] {
     const hasValidExtra = Object.entries(wanted.extra).every(
       ([key, values]) => domainPrefixedPathProblems(key).length === 0 && key === key.toLowerCase() && values.length > 0,
     );
+    const hasEmptyValue = [...wanted.groups, ...Object.values(wanted.extra).flat()].includes("");
     // The members of system:masters are not authorized at all, so nothing would constrain them.
-    return hasValidExtra && !wanted.groups.includes("system:masters") ? ["user-info"] : [];
+    return hasValidExtra && !hasEmptyValue && !wanted.groups.includes("system:masters") ? ["user-info"] : [];
   }
   if (!hasOnlyName(wanted)) return [];
   if (node === undefined) return ["serviceaccount"];
