@@ -28,6 +28,9 @@ test("the API server reads the last common name, and each header as one name in 
       extra: { a: groups },
     });
   }
+  expect(await server.whoAmI(administrator, { headers: { "impersonate-user": ["system:node:n1"] } })).toMatchObject({
+    groups: ["system:nodes", "system:authenticated"],
+  });
   const node = subjectOf("O=system:nodes/CN=system:node:n1");
   const signer = "kubernetes.io/kube-apiserver-client-kubelet";
   expect(await server.admits(node, signer, node)).toBe(true);

@@ -76,5 +76,7 @@ function generateHeaders(prng: Prng): Headers {
     "impersonate-uid": some(0, 2),
     "impersonate-extra-a.io%2fb": some(0, 2),
   };
+  // Since constrained impersonation, which 1.34 lacks, a node's name alone implies its group. identity.test.ts has that case.
+  if (headers["impersonate-user"][0]?.startsWith("system:node:")) headers["impersonate-uid"] = some(1, 2);
   return Object.fromEntries(Object.entries(headers).filter(([, values]) => values.length > 0));
 }
