@@ -23,6 +23,12 @@ test("members that an earlier restore of their snapshot has stopped keep their d
   expect([...counts.keys()]).toContain("followed the advice of raft.other-directory");
 });
 
+test("a member whose log has the losing proposals of a lineage ID is not forced beside the recovered store", async () => {
+  const { violations, counts } = await runRecoverySeed(212_351_697, { narrowed: {} });
+  expect(violations).toEqual([]);
+  expect([...counts.keys()]).toContain("refused: already recovered");
+});
+
 test("a seed always gives the same run", { timeout: 300_000 }, async () => {
   const traceOf = async (): Promise<number> =>
     (await runRecoverySeed(1, { narrowed: { subject: "import" } })).traceHash;

@@ -86,7 +86,7 @@ async function entriesToTakeOver(recovery: Recovery, state: StoreState): Promise
     completeAt: new Date(progress.completeAtMs).toISOString(),
     age: formatDuration(Math.max(0, Math.ceil(clock.wallMs() - progress.completeAtMs))),
   });
-  const asker = { ...identity, ...membership, lineageId: lineageIdAfter(state, committed) };
+  const asker = { ...identity, ...membership, lineageIds: knownLineageIds(state, committed) };
   const { urls, hasQuorum, successorUrl } = await findSurvivors(recovery.peers, asker);
   if (hasQuorum || successorUrl !== undefined) {
     await writeFile(recovery, refusalFile, `${[...urls, successorUrl ?? []].flat().join("\n")}\n`);
@@ -122,7 +122,7 @@ async function entriesToForce(recovery: Recovery, state: StoreState): Promise<re
     telemetry.logger.log("warn", "--force-new-cluster has no effect: the data directory is empty");
     return undefined;
   }
-  const asker = { ...identity, members, confIndex, lineageId: lineageIdAfter(state, committed) };
+  const asker = { ...identity, members, confIndex, lineageIds: knownLineageIds(state, committed) };
   const { urls, successorUrl } = await findSurvivors(recovery.peers, asker);
   if (successorUrl !== undefined)
     throw new AppError("store.not-alone", `--force-new-cluster: ${alreadyRecovered(successorUrl)}`);
@@ -133,10 +133,9 @@ async function entriesToForce(recovery: Recovery, state: StoreState): Promise<re
   return committed;
 }
 
-/** In a store that has only just begun, the ID may still be in the log. */
-function lineageIdAfter(state: StoreState, entries: readonly CommittedEntry[]): string {
-  const idIn = ({ payload }: CommittedEntry): string | undefined => decodeProposal(payload)?.lineage?.id;
-  return entries.map(idIn).findLast((id) => id !== undefined) ?? state.lineage.id;
+/** In a store that has only just begun, the ID may still be in the log, among other members' proposals that have no effect. */
+function knownLineageIds(state: StoreState, entries: readonly CommittedEntry[]): readonly string[] {
+  return [state.lineage.id, ...entries.flatMap(({ payload }) => decodeProposal(payload)?.lineage?.id ?? [])];
 }
 
 function readLog(

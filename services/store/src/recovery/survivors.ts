@@ -24,8 +24,9 @@ export type Survivors = {
   readonly successorUrl: string | undefined;
 };
 
-/** The member that asks. `lineageId` is empty if its store has none. */
-export type Asker = Pick<StoreIdentity, "clusterId" | "memberId"> & Membership & { readonly lineageId: string };
+/** The member that asks. If its store has a lineage ID, that is one of `lineageIds`. */
+export type Asker = Pick<StoreIdentity, "clusterId" | "memberId"> &
+  Membership & { readonly lineageIds: readonly string[] };
 
 export async function findSurvivors(access: PeerAccess, self: Asker): Promise<Survivors> {
   const answering = new Map<bigint, string>();
@@ -37,7 +38,7 @@ export async function findSurvivors(access: PeerAccess, self: Asker): Promise<Su
       const description = await describeCluster({ ...access, url }).catch(unlessSilent);
       if (description === undefined) continue;
       if (description.clusterId !== self.clusterId) {
-        if (await isSuccessor(access, url, self.lineageId)) successorUrl = url;
+        if (await isSuccessor(access, url, self.lineageIds)) successorUrl = url;
         continue;
       }
       answering.set(id, url);
@@ -57,10 +58,10 @@ export async function findSurvivors(access: PeerAccess, self: Asker): Promise<Su
   return { urls, hasQuorum: lineages.some((answer) => answer !== undefined), successorUrl };
 }
 
-/** Whether a store with a quorum runs at `url`, and was recovered from the store with this lineage ID. */
-export async function isSuccessor(access: PeerAccess, url: string, lineageId: string): Promise<boolean> {
+/** Whether a store with a quorum runs at `url`, and was recovered from a store with one of these lineage IDs. */
+export async function isSuccessor(access: PeerAccess, url: string, lineageIds: readonly string[]): Promise<boolean> {
   const answer = await readLineage(access, url);
-  return answer?.lineage?.ancestors.includes(lineageId) === true;
+  return answer?.lineage?.ancestors.some((id) => lineageIds.includes(id)) === true;
 }
 
 /** A member answers this call only after a linearizable read, so an answer also proves a quorum. */
