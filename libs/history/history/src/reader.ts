@@ -212,6 +212,13 @@ export class Reader {
     return this.#options.showsSecrets && this.#access.allowsValues(ref, revision);
   }
 
+  /** Checks each version's revision. This view's alone may be from before the creation, when there was nothing to withhold. */
+  async maySeeValuesOf(ref: ObjectRef, versions: readonly (JsonObject | undefined)[]): Promise<boolean> {
+    const revisions = versions.map((one) => Number(textAt(one, "metadata", "resourceVersion") || this.revision));
+    for (const revision of [this.revision, ...revisions]) if (!(await this.maySeeValues(ref, revision))) return false;
+    return true;
+  }
+
   /** Whether the caller has that permission in a namespace, or with an empty one in all. */
   async maySeeOldSecrets(namespace: string): Promise<boolean> {
     return !(await this.#options.past.oldSecretsIn(namespace)).isEmpty;
@@ -220,10 +227,8 @@ export class Reader {
   /** The versions as the caller may see them. */
   async present(ref: ObjectRef, versions: Versions): Promise<Versions> {
     if (!isSecret(ref)) return this.showsSecrets ? versions : hideSensitive(ref, versions);
-    const revisions = [versions.before, versions.after].map((one) => textAt(one, "metadata", "resourceVersion"));
-    const oldest = Math.min(this.revision, ...revisions.filter((one) => one !== "").map(Number));
-    const hasValues = ![versions.before, versions.after].some(lacksValues);
-    if (hasValues && (await this.maySeeValues(ref, oldest))) return versions;
+    const both = [versions.before, versions.after];
+    if (!both.some(lacksValues) && (await this.maySeeValuesOf(ref, both))) return versions;
     return hideSecretValues(versions, await this.secretPast(ref, versions));
   }
 

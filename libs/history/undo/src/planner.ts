@@ -293,12 +293,10 @@ export class Planner {
   /** Says why the earlier versions cannot be given to the caller, or returns undefined if they can. */
   async whyUnreadable(ref: ObjectRef, versions: readonly JsonObject[]): Promise<string | undefined> {
     if (versions.some(lacksValues)) return "its values were not recorded";
-    const revisions = versions.map((version) => Number(textAt(version, "metadata", "resourceVersion") || Infinity));
-    const oldest = revisions.reduce((a, b) => Math.min(a, b), this.reader.revision);
     const isUntyped = versions.some((version) => textAt(version, "apiVersion") === "");
     const lost = versions.map(whyLost).find((one) => one !== undefined) ?? (isUntyped ? "unreadable" : undefined);
     if (lost !== undefined) return `its earlier contents ${lostText[lost]}`;
-    return (await this.reader.maySeeValues(ref, oldest))
+    return (await this.reader.maySeeValuesOf(ref, versions))
       ? undefined
       : `reading its earlier values needs ${oldSecretsPermission}`;
   }

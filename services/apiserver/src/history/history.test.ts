@@ -299,6 +299,8 @@ describe("a user who may read only one namespace", () => {
     await grant(["get", "list"]);
     for (const target of [`changes?${about}&patch=true`, `blames?${about}`, `undoplans?revision=${last}`])
       expect(JSON.stringify(await askHistory(test, `${target}&showSecrets=true`, bob))).not.toContain(btoa("hunter2"));
+    const beforeCreation = `changes/${last}?until=${last - 2}&showSecrets=true`;
+    expect(JSON.stringify(await askHistory(test, beforeCreation, bob))).not.toContain(btoa("hunter2"));
     for (const target of [`records?${about}`, `states?until=${last - 1}`])
       await expect(askHistory(test, `${target}&showSecrets=true`, bob)).rejects.toThrow(/^403.*oldsecrets/);
     expect(JSON.stringify(await askHistory(test, "states?showSecrets=true", bob))).toContain(btoa("hunter3"));
