@@ -17,7 +17,7 @@ const routes = [
 
 /** Their answers hold nothing of any object. */
 const withoutData =
-  /tags|retention|get revisions|chunks|revisionAt|terminal|controlPlane|perform|list problems|clusterProblems|incidents/;
+  /tags|retention|get revisions|chunks|revisionAt|terminal|controlPlane|perform|list problems|clusterProblems|incidents|outages/;
 
 /** A handful of runs reaches these. */
 export const commonDimensions: readonly string[] = [
