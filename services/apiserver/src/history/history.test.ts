@@ -307,6 +307,28 @@ describe("a user who may read only one namespace", () => {
     expect((await log(about, bob))[0]?.did).toBe("changed data.password");
   });
 
+  it("learns from an erasure where a Secret's earlier value is only if they may reveal it", async () => {
+    await create("/api/v1/namespaces/default/secrets", "rotated", { stringData: { password: "the first password" } });
+    await write("PATCH", "/api/v1/namespaces/default/secrets/rotated", { stringData: { password: "the second" } });
+    await create("/api/v1/namespaces/default/configmaps", "guess", { data: { guess: "the first password" } });
+    await create("/apis/rbac.authorization.k8s.io/v1/clusterroles", "eraser", {
+      rules: [{ apiGroups: ["history.keelson.io"], resources: ["erasures"], verbs: ["create"] }],
+    });
+    await create("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", "eraser", {
+      roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "eraser" },
+      subjects: [{ kind: "User", name: "bob" }],
+    });
+    const plan = () =>
+      askHistory(test, "erasures?object=secret/rotated&namespace=default&dryRun=true", { ...bob, method: "POST" });
+    expect(await plan()).toMatchObject({ copies: [], isComplete: false });
+    await grant(["get", "list", "reveal"]);
+    await write("PATCH", "/api/v1/namespaces/default/secrets/rotated", {
+      stringData: { password: "the first password" },
+    });
+    await write("PATCH", "/api/v1/namespaces/default/secrets/rotated", { stringData: { password: "the third" } });
+    expect(await plan()).toMatchObject({ copies: [{ object: "configmap/guess" }] });
+  });
+
   it("may neither tag nor erase", async () => {
     for (const target of ["tags?name=mine", "erasures?object=secret/s&namespace=default"])
       await expect(askHistory(test, target, { ...bob, method: "POST" })).rejects.toThrow(/^403/);

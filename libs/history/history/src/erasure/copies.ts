@@ -113,13 +113,13 @@ class CopySearch {
     }
   }
 
-  /** The changes whose values the caller may see. */
+  /** The changes whose earlier version the caller may see with its values. */
   async *#load(rows: Iterable<Row>): AsyncGenerator<LoadedChange, void> {
     for (const batch of batchesOf(rows, readBatch)) {
       if (!this.#hasRoom()) return;
       for (const change of await this.#reader.load(batch)) {
         this.#length += change.bytes;
-        if (await this.#reader.maySeeValues(change.row.ref, change.row.revision)) yield change;
+        if (await this.#reader.maySeeValuesOf(change.row.ref, [change.before])) yield change;
         else this.#isComplete = false;
       }
     }
