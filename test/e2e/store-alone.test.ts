@@ -123,5 +123,5 @@ test("it goes on with what it has", { timeout: 60_000 }, async () => {
 test("a second member is not forced beside it", { timeout: 60_000 }, async () => {
   start(1, "force-new-cluster");
   expect(await store.ended(1)).toBe(1);
-  expect(store.logOf(1)).toContain(`the store has already been recovered, and runs at ${url(3, 1)}`);
+  expect(store.logOf(1)).toContain(`a recovered store already runs at ${url(3, 1)}`);
 });

@@ -233,8 +233,6 @@ export interface StoreState {
   readonly downgradeTarget: string | undefined;
   /** Which store this is, and which it was restored from. Its ID is empty until a proposal sets one. */
   readonly lineage: storepb.Lineage;
-  /** The IDs that proposals have replaced since this state was opened. At a store's first start, each member may propose one. */
-  readonly formerLineageIds: readonly string[];
 
   /** How much work one step does, here and in the readers that a member builds on this state. */
   readonly stepSize: StepSize;

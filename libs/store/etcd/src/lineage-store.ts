@@ -9,8 +9,6 @@ export const lineageKey = utf8("lineage");
 export class LineageStore {
   readonly #tables: Tables;
   #lineage: storepb.Lineage;
-  /** The IDs that `set` has replaced. They are not stored. */
-  readonly formerIds: string[] = [];
 
   constructor(tables: Tables) {
     this.#tables = tables;
@@ -22,7 +20,6 @@ export class LineageStore {
   }
 
   set(lineage: storepb.Lineage): void {
-    if (this.#lineage.id !== "" && this.#lineage.id !== lineage.id) this.formerIds.push(this.#lineage.id);
     this.#lineage = lineage;
     this.#tables.settings.put(lineageKey, storepb.Lineage.encode(lineage));
   }

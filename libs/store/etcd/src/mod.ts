@@ -34,7 +34,7 @@ export { etcdErrors } from "./errors.ts";
 export { inKeyRange, type KeyRange, keyRange } from "./key-range.ts";
 export { prepareLeaseGrant, timeToLive } from "./lease-requests.ts";
 export { txnOpsMaxDefault } from "./limits.ts";
-export { clusterTimeStamp, decodeProposal, encodeProposal, stampClusterTime } from "./proposal.ts";
+export { clusterTimeStamp, encodeProposal, stampClusterTime } from "./proposal.ts";
 export {
   checkDeleteRange,
   checkLeaseGrant,

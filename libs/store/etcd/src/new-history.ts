@@ -83,12 +83,16 @@ export function beginHistory(state: StateInstance, parent: ParentStore, rebirth:
   assert(alarms.all.length === 0, "a new history has no alarms");
 }
 
-/** Applies a proposal of a lineage. That of a store which awaits its first revision also carries that revision. */
+/**
+ * Applies a proposal of a lineage. The first one wins: backups, streams and lost members know the store by that ID, so a later
+ * one must keep it, at least as an ancestor. The proposal of a store that awaits its first revision also carries that revision.
+ */
 export function adoptLineage({ store, lineage }: StateInstance, proposed: storepb.Lineage): void {
+  const current = lineage.get();
+  if (current.id !== "" && ![proposed.id, ...proposed.ancestors].includes(current.id)) return;
   if (!proposed.awaitsFirstRevision) return lineage.set(proposed);
-  const provisional = lineage.get();
-  if (!provisional.awaitsFirstRevision) return; // another member's proposal came first
-  const isMarkedCompacted = store.compactedRevision >= provisional.firstRevision;
+  if (!current.awaitsFirstRevision) return;
+  const isMarkedCompacted = store.compactedRevision >= current.firstRevision;
   const firstRevision = Math.max(proposed.firstRevision, store.revision + 1);
   store.skipTo(firstRevision);
   if (isMarkedCompacted) store.compact(firstRevision);

@@ -197,10 +197,6 @@ class StateMachine implements StoreState, DeferredChanges {
     return this.#state.lineage.get();
   }
 
-  get formerLineageIds(): readonly string[] {
-    return this.#state.lineage.formerIds;
-  }
-
   get alarms(): readonly etcdserverpb.AlarmMember[] {
     return this.#state.alarms.all;
   }

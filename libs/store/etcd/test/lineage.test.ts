@@ -74,9 +74,10 @@ test("the changes of another past are rejected, and those of the same are not", 
   expect(() => restore(file, replayLastOf(storeWith("b", "a", "a")))).toThrow("do not have the hash");
 });
 
-test("the state remembers an ID that a later proposal has replaced", () => {
+test("only a proposal that names the store's ID as an ancestor replaces it", () => {
   const harness = new Harness();
-  for (const id of ["first", "second", "second"])
-    harness.apply({ lineage: { ...storepb.Lineage.decode(emptyBytes), id } });
-  expect([harness.state.lineage.id, harness.state.formerLineageIds]).toEqual(["second", ["first"]]);
+  for (const id of ["first", "second"]) harness.apply({ lineage: lineage(id) });
+  expect(harness.state.lineage.id).toBe("first");
+  harness.apply({ lineage: { ...lineage("merged"), ancestors: ["first"] } });
+  expect(harness.state.lineage).toMatchObject({ id: "merged", ancestors: ["first"] });
 });

@@ -413,19 +413,6 @@ describe("on a shared bus", () => {
     expect([publisher.status().captured, world.problems()]).toEqual([10, []]);
   });
 
-  test("a stream that an earlier leader created under a former ID of the store is replaced without a warning", async () => {
-    const before = neighbour({ id: "first", ancestors: [] });
-    await publishSome(before);
-    await before.scope.stop();
-    world.records.push(...before.records);
-    world.source.formerLineageIds = () => ["first"];
-    const publisher = world.publish();
-    await clock.advance(500);
-    expect(world.problems()).toEqual([]);
-    await clock.advance(5_000);
-    expect([publisher.status().captured, world.problems()]).toEqual([6, []]);
-  });
-
   test("an upgraded store continues its stream", async () => {
     const before = withoutLineage(neighbour());
     const { follower, seen } = before.follow(new MemoryBus(world.hub));

@@ -343,8 +343,7 @@ export class Capture {
   #awaitSilence(stream: StreamIdentity, now: number): void {
     if (this.#claim === undefined || describeStream(this.#claim.stream) !== describeStream(stream)) {
       const { id, ancestors = [] } = this.#source.lineage?.() ?? {};
-      const formerIds = this.#source.formerLineageIds?.() ?? [];
-      const isRelated = [id, ...formerIds, ...ancestors].includes(creatorOf(stream));
+      const isRelated = [id, ...ancestors].includes(creatorOf(stream));
       const isInherited = isRelated || this.#ownerOf(stream) === "unknown";
       this.#claim = new StreamClaim(stream, { isInherited, limits: this.#limits });
     }

@@ -13,8 +13,6 @@ export interface PublisherSource {
   readonly clusterId: string;
   /** The store's random ID, and those of the stores that it was restored from. Nothing is published while it is empty. */
   lineage?(): { readonly id: string; readonly ancestors: readonly string[] };
-  /** IDs that this same store had earlier. At its first start, a leader may have created the stream under one of them. */
-  formerLineageIds?(): readonly string[];
   /** Highest applied revision, 1 in an empty store. */
   appliedRevision(): number;
   /** 0 if never compacted. Revisions ≥ this one (and ≥ 2) are readable. */

@@ -31,7 +31,6 @@ export function createEventSource(
       readProblems = read;
     },
     lineage: () => state.lineage,
-    formerLineageIds: () => state.formerLineageIds,
     clusterId: group.status().clusterId.toString(16).padStart(16, "0"),
     appliedRevision: () => state.revision,
     compactRevision: () => Math.max(0, state.compactedRevision),

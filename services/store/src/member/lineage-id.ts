@@ -1,5 +1,5 @@
 // Gives the store its random ID, after its first start, a restore, or an upgrade from a release that had none. Two members
-// may both propose one; every member then keeps the same (`adoptLineage`).
+// may both propose one; every member then keeps the first (`adoptLineage`).
 //
 // In older data the members' IDs can differ: a member may have ignored the proposal while it was rolled back to a release
 // without IDs, and kept its own. Therefore each member compares its ID with those of all others once after its start.

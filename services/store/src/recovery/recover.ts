@@ -2,7 +2,7 @@
 // `--force-new-cluster`. The two differ in what they refuse. `convert-member.ts` does
 // the rest for both.
 import { AppError, formatDuration } from "@keelson/base";
-import { decodeProposal, type StoreState } from "@keelson/etcd";
+import type { StoreState } from "@keelson/etcd";
 import { writeAtomically } from "@keelson/process";
 import { type CommittedEntry, isReplicaId, readStoppedMember } from "@keelson/replication";
 import { openState } from "../member/open-state.ts";
@@ -86,8 +86,7 @@ async function entriesToTakeOver(recovery: Recovery, state: StoreState): Promise
     completeAt: new Date(progress.completeAtMs).toISOString(),
     age: formatDuration(Math.max(0, Math.ceil(clock.wallMs() - progress.completeAtMs))),
   });
-  const asker = { ...identity, ...membership, lineageIds: knownLineageIds(state, committed) };
-  const { urls, hasQuorum, successorUrl } = await findSurvivors(recovery.peers, asker);
+  const { urls, hasQuorum, successorUrl } = await findSurvivors(recovery.peers, { ...identity, ...membership });
   if (hasQuorum || successorUrl !== undefined) {
     await writeFile(recovery, refusalFile, `${[...urls, successorUrl ?? []].flat().join("\n")}\n`);
     throw cannotTakeOver(
@@ -122,8 +121,7 @@ async function entriesToForce(recovery: Recovery, state: StoreState): Promise<re
     telemetry.logger.log("warn", "--force-new-cluster has no effect: the data directory is empty");
     return undefined;
   }
-  const asker = { ...identity, members, confIndex, lineageIds: knownLineageIds(state, committed) };
-  const { urls, successorUrl } = await findSurvivors(recovery.peers, asker);
+  const { urls, successorUrl } = await findSurvivors(recovery.peers, { ...identity, members, confIndex });
   if (successorUrl !== undefined)
     throw new AppError("store.not-alone", `--force-new-cluster: ${alreadyRecovered(successorUrl)}`);
   const [url] = urls;
@@ -131,11 +129,6 @@ async function entriesToForce(recovery: Recovery, state: StoreState): Promise<re
   requireClockAhead(recovery, state);
   await writeFile(recovery, forcingFile, "");
   return committed;
-}
-
-/** In a store that has only just begun, the ID may still be in the log, among other members' proposals that have no effect. */
-function knownLineageIds(state: StoreState, entries: readonly CommittedEntry[]): readonly string[] {
-  return [state.lineage.id, ...entries.flatMap(({ payload }) => decodeProposal(payload)?.lineage?.id ?? [])];
 }
 
 function readLog(
@@ -163,7 +156,7 @@ async function removeFiles({ disk, config }: Recovery, names: readonly string[])
 }
 
 function alreadyRecovered(url: string): string {
-  return `the store has already been recovered, and runs at ${url}; to go on with this member's data instead, stop that store first`;
+  return `a recovered store already runs at ${url}, the address of another member; to go on with this member's data instead, stop that store first`;
 }
 
 function cannotTakeOver(reason: string): AppError {

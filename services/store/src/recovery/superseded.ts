@@ -32,6 +32,6 @@ async function findSuccessor({ group, state }: StoreNode, peers: PeerAccess): Pr
   const { members, memberId } = group.status();
   const voters = members.filter(({ id, isLearner }) => id !== memberId && !isLearner);
   const urls = voters.flatMap(({ name, peerUrls }) => peers.addresses.urlsOf({ name, urls: peerUrls }));
-  const answers = await Promise.all(urls.map((url) => isSuccessor(peers, url, [state.lineage.id])));
+  const answers = await Promise.all(urls.map((url) => isSuccessor(peers, url, state.lineage.id)));
   return urls[answers.indexOf(true)];
 }

@@ -20,13 +20,15 @@ export type Survivors = {
   /** The peer URLs at which members of this cluster answer. */
   readonly urls: readonly string[];
   readonly hasQuorum: boolean;
-  /** The peer URL of a member that has already gone on as a new store. */
+  /**
+   * A member's peer URL at which a recovered store runs. Its ancestors are not compared: either side may have been lost
+   * before it learned the ID of their store.
+   */
   readonly successorUrl: string | undefined;
 };
 
-/** The member that asks. If its store has a lineage ID, that is one of `lineageIds`. */
-export type Asker = Pick<StoreIdentity, "clusterId" | "memberId"> &
-  Membership & { readonly lineageIds: readonly string[] };
+/** The member that asks. */
+type Asker = Pick<StoreIdentity, "clusterId" | "memberId"> & Membership;
 
 export async function findSurvivors(access: PeerAccess, self: Asker): Promise<Survivors> {
   const answering = new Map<bigint, string>();
@@ -38,7 +40,8 @@ export async function findSurvivors(access: PeerAccess, self: Asker): Promise<Su
       const description = await describeCluster({ ...access, url }).catch(unlessSilent);
       if (description === undefined) continue;
       if (description.clusterId !== self.clusterId) {
-        if (await isSuccessor(access, url, self.lineageIds)) successorUrl = url;
+        const parentRevision = (await readLineage(access, url))?.lineage?.parentRevision ?? 0;
+        if (parentRevision > 0) successorUrl = url;
         continue;
       }
       answering.set(id, url);
@@ -58,10 +61,10 @@ export async function findSurvivors(access: PeerAccess, self: Asker): Promise<Su
   return { urls, hasQuorum: lineages.some((answer) => answer !== undefined), successorUrl };
 }
 
-/** Whether a store with a quorum runs at `url`, and was recovered from a store with one of these lineage IDs. */
-export async function isSuccessor(access: PeerAccess, url: string, lineageIds: readonly string[]): Promise<boolean> {
+/** Whether a store with a quorum runs at `url`, and was recovered from the store with this lineage ID. */
+export async function isSuccessor(access: PeerAccess, url: string, lineageId: string): Promise<boolean> {
   const answer = await readLineage(access, url);
-  return answer?.lineage?.ancestors.some((id) => lineageIds.includes(id)) === true;
+  return answer?.lineage?.ancestors.includes(lineageId) === true;
 }
 
 /** A member answers this call only after a linearizable read, so an answer also proves a quorum. */
