@@ -3,7 +3,7 @@ import type { RevisionRecord } from "@keelson/wire";
 
 /** A revision to publish. */
 export interface PublishedRevision extends RevisionRecord {
-  /** Set in place of the events where they are too many to read. Every key that they change lies between two of these. */
+  /** Set in place of the events where they are too many to read, or a value is damaged. Every key that they change lies between two of these. */
   readonly outerKeys?: readonly Uint8Array[];
 }
 

@@ -5,6 +5,7 @@ import type { EventSource } from "@keelson/eventlog-loops";
 import type { StoredRevision } from "@keelson/mvcc";
 import type { RaftGroup } from "@keelson/replication";
 import { mvccpb } from "@keelson/wire";
+import type { ValueRepairs } from "../repair/value-repairs.ts";
 import { publishedStepsMax } from "./limits.ts";
 
 export type MemberEventSource = EventSource & {
@@ -14,9 +15,15 @@ export type MemberEventSource = EventSource & {
   streamStart(): number;
 };
 
+type Parts = {
+  readonly state: StoreState;
+  readonly group: RaftGroup;
+  readonly valueRepairs: Pick<ValueRepairs, "claim"> | undefined;
+};
+
 /** `onApplied` registers a callback that runs after each applied batch. */
 export function createEventSource(
-  { state, group }: { readonly state: StoreState; readonly group: RaftGroup },
+  { state, group, valueRepairs }: Parts,
   onApplied: (callback: () => void) => void,
 ): MemberEventSource {
   let readProblems = (): readonly string[] => [];
@@ -37,7 +44,15 @@ export function createEventSource(
     heads: () => state.heads,
     readRevision: (revision) => {
       const stored = revision < state.compactedRevision ? undefined : state.openRevision(revision);
-      return stored && toWire(stored, publishedStepsMax * state.stepSize.rows);
+      if (stored === undefined) return undefined;
+      if (stored.eventCount > publishedStepsMax * state.stepSize.rows) return withoutEvents(stored);
+      try {
+        return withEvents(stored);
+      } catch (error) {
+        // Followers then read the revision from the store, where they wait for the value's repair.
+        if (valueRepairs?.claim(error) === undefined) throw error;
+        return withoutEvents(stored);
+      }
     },
     onApplied,
     isLeader: () => ({ leader: group.isConfirmedLeader(), term: group.status().term }),
@@ -51,14 +66,22 @@ export function createEventSource(
   };
 }
 
-/** Reads no previous values, which the event log does not carry, and no events at all of a revision with very many. */
-function toWire(stored: StoredRevision, eventsMax: number): ReturnType<EventSource["readRevision"]> {
-  const { term, cause, previous } = stored.readTrailer();
-  const head = { revision: stored.revision, term, prev: previous, cause: cause.length === 0 ? undefined : cause };
-  if (stored.eventCount > eventsMax) return { ...head, events: [], outerKeys: stored.outerKeys() };
+type PublishedRevision = NonNullable<ReturnType<EventSource["readRevision"]>>;
+
+/** Reads no previous values, which the event log does not carry. */
+function withEvents(stored: StoredRevision): PublishedRevision {
   const events = Array.from(stored.events(), ({ deleted, kv }) => ({
     type: deleted ? ("delete" as const) : ("put" as const),
     ...mvccpb.KeyValue.decode(stored.whole(kv)),
   }));
-  return { ...head, events };
+  return { ...headOf(stored), events };
+}
+
+function withoutEvents(stored: StoredRevision): PublishedRevision {
+  return { ...headOf(stored), events: [], outerKeys: stored.outerKeys() };
+}
+
+function headOf(stored: StoredRevision): Omit<PublishedRevision, "events"> {
+  const { term, cause, previous } = stored.readTrailer();
+  return { revision: stored.revision, term, prev: previous, cause: cause.length === 0 ? undefined : cause };
 }

@@ -259,7 +259,10 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     overQuota,
     renewals: new LeaseRenewals(proposer, clock),
     leaderWatch: new LeaderWatch({ group, clock, scope, electionMs: raft.electionMs }),
-    events: createEventSource({ state, group }, (callback) => void appliedListeners.push(callback)),
+    events: createEventSource(
+      { state, group, valueRepairs: options.valueRepairs },
+      (callback) => void appliedListeners.push(callback),
+    ),
     clusterTimeMs: time.now,
     proposeGrowth: (proposal) =>
       overQuota() ? Promise.reject(toRpcError(loopErrors.noSpace)) : proposer.propose(proposal),

@@ -1,8 +1,8 @@
 // Repairs single values while the member serves. The state reports a damaged value just before the read throws.
 //
-// Only some readers can bear that error: the scrub, the archive, a watch, a peer's read, and a client's request. Any other
-// may be left half done, such as an entry that is being applied. So unless one of the former claims the error within
-// the turn, the member restarts, and fetches the value before it applies anything (repair-database.ts).
+// Only some readers can bear that error: the scrub, the archive, the event log, a watch, a peer's read, and a client's request.
+// Any other may be left half done, such as an entry that is being applied. So unless one of the former claims the error
+// within the turn, the member restarts, and fetches the value before it applies anything (repair-database.ts).
 import { text } from "@keelson/base";
 import { type Clock, DamageError, type Logger, type Scope, type ValueName } from "@keelson/ports";
 import { fetchValue, valueId, type ValueSources } from "./fetch-value.ts";
