@@ -18,6 +18,11 @@ export class DamagedDatabase {
   /** The damaged one, while only values of it are known to be lost. */
   #old: Opened | undefined;
   readonly #lostValues = new Map<string, ValueName>();
+  /**
+   * The old database may have the last sound copy of a value that a snapshot's sender needs. An offer shows that a peer can be
+   * reached, so it is accepted only once a fetch that began after it has failed.
+   */
+  #offer: "none" | "deferred" | "acceptable" = "none";
   #new: Promise<Opened> | undefined;
   #installing: Promise<void> | undefined;
   /** The index of the snapshot that has replaced it. */
@@ -58,8 +63,10 @@ export class DamagedDatabase {
   /** Resolves with whether the database is sound again. */
   async fetchValues(sources: Omit<ValueSources, "values">): Promise<boolean> {
     const values = (): StoreState["values"] | undefined => this.#old?.state.values;
+    const wasOffered = this.#offer === "deferred";
     for (const [id, name] of this.#lostValues)
       if (await fetchValue({ ...sources, values }, name)) this.#lostValues.delete(id);
+    if (wasOffered && this.#lostValues.size > 0) this.#offer = "acceptable";
     const old = this.#old;
     if (old === undefined || this.#lostValues.size > 0) return false;
     await old.state.flush();
@@ -83,6 +90,10 @@ export class DamagedDatabase {
     const refusal = (why: string): AppError => new AppError("raft.overloaded", why, { retryable: true });
     const loader = async (): Promise<ReplicatedStateMachine> => {
       if (this.installedIndex !== undefined || this.#parts.scope.stopped) throw refusal("the member is restarting");
+      if (this.hasOnlyLostValues && this.#offer !== "acceptable") {
+        this.#offer = "deferred";
+        throw refusal("the member first tries to fetch its damaged values");
+      }
       // Every later offer would fail in the same way.
       machine ??= this.#replacement().then((opened) => this.#stateMachine(opened));
       return machine.catch((error: unknown) => {
