@@ -217,7 +217,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "      await file.datasync();\n      await this.#disk.syncDirectory(this.#directory);\n",
     replace: "      await file.datasync();\n",
     narrow: crashes,
-    seed: 7,
+    seed: 26,
   },
   {
     name: "tail-not-zeroed",
@@ -235,9 +235,9 @@ const storeBugs: readonly PlantedBug[] = [
     file: "libs/store/wal/src/recover.ts",
     find: "const batch = scan.last.remaining > 0 ?",
     replace: "const batch = torn && scan.last.remaining > 0 ?",
-    seed: 2,
     finder: "wal",
     narrow: { batches: 1, entryBytesMax: 600, powerShare: 1, lives: 100 },
+    seed: 50,
   },
   {
     name: "torn-tail-refused",
@@ -400,7 +400,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "if (lease === undefined || !isDue(lease, context.clusterTimeMs))",
     replace: "if (lease === undefined)",
     narrow: leases,
-    seed: 15,
+    seed: 1,
   },
   {
     name: "revoked-lease-renewed",

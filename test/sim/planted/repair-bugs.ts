@@ -29,7 +29,7 @@ export const repairBugs: readonly PlantedBug[] = [
     find: "yield* this.#storage.scrub?.() ?? [];",
     replace: "",
     narrow: { ...damagedFiles, damagedFiles: ["index"] },
-    seed: 2,
+    seed: 3,
   },
   {
     name: "repair-without-damage",
@@ -62,5 +62,6 @@ export const repairBugs: readonly PlantedBug[] = [
     find: "do: waitingAdvice,",
     replace: "",
     narrow: { ...damagedFiles, damagedFiles: ["index"], damagesBeyondRepair: true },
+    seed: 3,
   },
 ];

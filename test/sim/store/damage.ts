@@ -99,7 +99,8 @@ function plant(victim: Member, chosen: FileDamage, parts: DamageParts, older: Fi
 
 function plantNow(victim: Member, chosen: FileDamage, parts: DamageParts, older: FileCopies): boolean {
   const { prng, context, members } = parts;
-  const planted = chosen.plant({ victim, prng, older, values: valuesToHit(victim, parts) });
+  const peers = votersOf(members).filter((member) => member !== victim);
+  const planted = chosen.plant({ victim, peers, prng, older, values: recentLargeValues(parts) });
   if (planted === undefined) return false;
   // Files that are set aside are not replaced yet.
   victim.damage.add({ ...planted, loss: chosen.loss, lasts: () => planted.lasts() || !victim.isUp });
@@ -143,14 +144,9 @@ function mayForget(
   });
 }
 
-/** Recent large values, except those of which the victim has the last intact copy. */
-function valuesToHit(victim: Member, { ledger, members }: DamageParts): string[] {
-  const others = votersOf(members).filter((member) => member !== victim);
-  const isIntactOn = (member: Member, value: string): boolean =>
-    !member.damage.lasting.some((one) => one.value === value);
+function recentLargeValues({ ledger }: DamageParts): string[] {
   const values: string[] = [];
   for (let revision = Math.max(2, ledger.head - recentRevisions); revision <= ledger.head; revision++)
     for (const { kv } of ledger.entries.get(revision)?.record.events ?? []) values.push(text(kv.value));
-  const hasCopy = (value: string): boolean => others.length === 0 || others.some((other) => isIntactOn(other, value));
-  return values.filter((value) => value.length > 1_000 && hasCopy(value));
+  return values.filter((value) => value.length > 1_000);
 }

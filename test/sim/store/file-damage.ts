@@ -1,7 +1,7 @@
 // The ways in which one member's files are damaged: each kind of file is flipped, cut, deleted or put back to an older copy.
 // damage.ts decides when, and on which member.
 import { basename } from "node:path/posix";
-import { emptyBytes, type Prng } from "@keelson/base";
+import { emptyBytes, must, type Prng } from "@keelson/base";
 import { currentGeneration } from "@keelson/mvcc";
 import { parseSegmentName } from "@keelson/wal";
 import type { Database, FileCopies } from "./machine-files.ts";
@@ -26,8 +26,10 @@ export type FileDamage = {
 
 export type Scene = {
   readonly victim: Member;
+  /** The other voters. */
+  readonly peers: readonly Member[];
   readonly prng: Prng;
-  /** Current values, each of which another member has intact. */
+  /** The values that may be hit. */
   readonly values: readonly string[];
   readonly older: FileCopies;
 };
@@ -118,19 +120,31 @@ function withinRecord(path: string, length: number): number {
   return length % 8 === 0 && parseSegmentName(basename(path)) !== undefined ? length + 1 : length;
 }
 
-/** Finds the value by its bytes. One that is stored as a difference from another is not found. */
-function flipValue({ victim, prng, values }: Scene): ReturnType<FileDamage["plant"]> {
+/** Finds the value by its bytes, so none that is stored as a difference from another. It spares the last intact copy. */
+function flipValue({ victim, peers, prng, values }: Scene): ReturnType<FileDamage["plant"]> {
   const { database } = victim.machine;
   if (database === undefined) return undefined;
-  const stored = values.flatMap((value) => placesOf(value, database).map((place) => ({ value, ...place })));
+  const hasCopy = (value: string): boolean => peers.length === 0 || peers.some((peer) => hasValue(peer, value));
+  const stored = values
+    .filter(hasCopy)
+    .flatMap((value) => placesOf(value, database).map((place) => ({ value, ...place })));
   if (stored.length === 0) return undefined;
   const { value, name, offset } = prng.pick(stored);
   const { files } = database.storage;
   files.flip(name, offset + prng.below(value.length), prng.below(8));
-  return { value, lasts: () => victim.machine.database === database && files.isHarmed(name) };
+  const flipped = Buffer.from(must(files.open(name), "it was just flipped").read(offset, value.length));
+  // The repair of another value gives the file a new name.
+  const isStored = (): boolean => files.isHarmed(name) || placesOf(flipped, database).length > 0;
+  return { value, lasts: () => victim.machine.database === database && isStored() };
 }
 
-function placesOf(value: string, { storage: { files } }: Database): { name: string; offset: number }[] {
+/** False for a member that lags, has set its database aside, or has a damaged one among the entries with these bytes. */
+function hasValue({ machine: { database }, damage }: Member, value: string): boolean {
+  if (database === undefined || damage.lasting.some((one) => one.value === value)) return false;
+  return placesOf(value, database).length > 0;
+}
+
+function placesOf(value: string | Uint8Array, { storage: { files } }: Database): { name: string; offset: number }[] {
   return files.list().flatMap((name) => {
     const file = files.open(name);
     const bytes = file?.read(0, file.size) ?? emptyBytes;
