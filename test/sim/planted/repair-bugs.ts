@@ -20,7 +20,7 @@ export const repairBugs: readonly PlantedBug[] = [
     find: "if (!isFreed && this.#entryChecksum !== file.checksumAt(slot)) throw file.damagedEntry(slot);",
     replace: "",
     narrow: { ...damagedFiles, damagedFiles: ["value"], catchupEntries: 1, faults: ["isolate"], faultEveryMs: 400 },
-    seed: 12,
+    seed: 15,
   },
   {
     name: "index-not-scrubbed",
