@@ -44,21 +44,21 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "stale-consistent-list",
-    seed: 14,
     what: "a list without a revision is answered from a cache that may lag",
     file: "services/apiserver/src/rest/read-state.ts",
     find: "if (await parts.objects.catchUp())",
     replace: "if (parts.cache.ready)",
     narrow: stale,
+    seed: 3,
   },
   {
     name: "list-older-than-it-says",
-    seed: 2,
     what: "a list names a revision that its content has not reached",
     file: "services/apiserver/src/rest/read-state.ts",
     find: 'pageFromCache(parts, request, cache.revision) };\n    case "newest"',
     replace: 'pageFromCache(parts, request, cache.revision + 3) };\n    case "newest"',
     narrow: stale,
+    seed: 10,
   },
   {
     name: "bookmark-ahead-of-events",
@@ -291,7 +291,6 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "unready-for-ever",
-    seed: 2,
     what: "a node that comes back does not say that its pods are ready, which were marked unready meanwhile",
     file: "services/kubelet/src/pods/status-writer.ts",
     find: "return present?.phase !== status.phase || !(status.conditions ?? []).every(has);",
@@ -303,6 +302,7 @@ const bugs: readonly ClusterBug[] = [
       tolerationSeconds: 30,
       thinkMs: 300,
     },
+    seed: 7,
   },
   {
     name: "kubelet-forgets-what-ran",

@@ -11,6 +11,7 @@ export const lifecycleBugs: readonly PlantedBug[] = [
     file: `${lifecycle}/plans/restore.ts`,
     find: "generation: nextGenerationNumber(known, nowMs),",
     replace: "",
+    seed: 2,
   },
   {
     name: "restored-cluster-does-not-wait",
@@ -19,6 +20,7 @@ export const lifecycleBugs: readonly PlantedBug[] = [
     file: `${lifecycle}/fence.ts`,
     find: "older.length === 0",
     replace: "true",
+    seed: 2,
   },
   {
     name: "superseded-store-is-no-suspect",
@@ -27,6 +29,7 @@ export const lifecycleBugs: readonly PlantedBug[] = [
     file: `${lifecycle}/generation-exchange.ts`,
     find: "(servesApi || isStoreOnly || isSuperseded) &&",
     replace: "(servesApi || isStoreOnly) &&",
+    seed: 53,
   },
   {
     name: "generation-is-not-saved",
@@ -35,6 +38,7 @@ export const lifecycleBugs: readonly PlantedBug[] = [
     file: `${lifecycle}/generation-exchange.ts`,
     find: "return [save, { kind:",
     replace: "return [{ kind:",
+    seed: 25,
   },
   {
     name: "restored-cluster-never-broadcasts",
@@ -43,6 +47,7 @@ export const lifecycleBugs: readonly PlantedBug[] = [
     file: `${lifecycle}/generation-exchange.ts`,
     find: "isUnreachable || (isRestored && isRepetitionDue)",
     replace: "isUnreachable",
+    seed: 63,
   },
   {
     name: "generation-by-the-clock",
@@ -51,6 +56,7 @@ export const lifecycleBugs: readonly PlantedBug[] = [
     file: `${lifecycle}/generation.ts`,
     find: ", ...known.map(({ number }) => number + 1)",
     replace: "",
+    seed: 53,
   },
   {
     name: "restore-beside-a-running-cluster",
@@ -59,6 +65,7 @@ export const lifecycleBugs: readonly PlantedBug[] = [
     file: `${lifecycle}/plans/restore.ts`,
     find: "if (obstacle !== undefined) return obstacle;",
     replace: "",
+    seed: 29,
   },
   {
     name: "reset-stops-before-it-leaves",
@@ -74,6 +81,7 @@ export const lifecycleBugs: readonly PlantedBug[] = [
         replace: "return { ...departure, steps: [...stopForGood(settings), ...departure.steps, wipe] };",
       },
     ],
+    seed: 7,
   },
   {
     name: "rollback-forgets-the-member",
@@ -82,6 +90,7 @@ export const lifecycleBugs: readonly PlantedBug[] = [
     file: `${lifecycle}/plans/join.ts`,
     find: '{ kind: "remove-member", address, except: replaced },',
     replace: "",
+    seed: 74,
   },
   {
     name: "upgrade-while-a-member-is-down",
@@ -90,5 +99,6 @@ export const lifecycleBugs: readonly PlantedBug[] = [
     file: `${lifecycle}/plans/restart.ts`,
     find: "if (first !== undefined)",
     replace: "if (false)",
+    seed: 6,
   },
 ];
