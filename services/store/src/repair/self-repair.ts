@@ -207,8 +207,9 @@ export class SelfRepair {
       try {
         isDone = await repairDatabase(parts, { identity: await claimIdentity(), onFatal: this.onFatal, giveUp });
       } catch (error) {
-        // The WAL or the identity is damaged too. That repair comes first, and the database's note is kept for afterwards.
         const more = noteOf(error, { isLasting: false });
+        if (note.kind === "value" && more?.kind === "database") return this.#repair(more, claimIdentity);
+        // The WAL or the identity is damaged too. That repair comes first, and the database's note is kept for afterwards.
         if (more?.kind !== "log" && more?.kind !== "member") throw error;
         if (!(await repairLog({ ...parts, note: more, record: (kind) => this.#record(kind, more.cause) })))
           return false;
