@@ -116,18 +116,19 @@ function synced(options: SimDiskOptions, body: () => Promise<void>): Promise<voi
   const usual = weather.syncMs * (0.5 + prng.float());
   const stall = weather.stalledUntilMs - process.scheduler.nowMs;
   if (stall > usual) counts.stalledSyncs++;
-  return delayed(options, Math.max(usual, stall), () => {
+  const sync = (): Promise<void> => {
     if (!weather.failSyncs) return body();
     counts.failedSyncs++;
     disk.forgetUnsynced();
     throw new AppError("disk.sync", "fdatasync: input/output error");
-  });
+  };
+  return delayed(options, usual, sync, stall);
 }
 
-function delayed<T>(options: SimDiskOptions, typicalMs: number, body: () => Promise<T>): Promise<T> {
+function delayed<T>(options: SimDiskOptions, typicalMs: number, body: () => Promise<T>, atLeastMs = 0): Promise<T> {
   const { process, prng } = options;
   return new Promise<T>((resolve, reject) => {
-    process.wake("disk", typicalMs * (0.5 + prng.float()), () => {
+    process.wake("disk", Math.max(atLeastMs, typicalMs * (0.5 + prng.float())), () => {
       new Promise<T>((done) => done(body())).then(resolve, reject);
     });
   });
