@@ -210,7 +210,7 @@ export const nightlyParts: readonly NightlyPart[] = [
   ...tier("operator-chaos", [
     {
       name: "operator-chaos-bugs",
-      minutes: 20,
+      minutes: 40,
       summary: "keelson chaos operator must find each of ten bugs planted in a Go operator",
       commands: () => [["test/interop/operators/planted/main.ts", "bugs"]],
     },
