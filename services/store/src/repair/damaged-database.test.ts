@@ -1,24 +1,11 @@
 // Proves that a database which lacks only a value is not given up at the first offer of a snapshot.
-import { createPrng, logIndex, must, term, text, utf8 } from "@keelson/base";
-import { createStoreState, encodeProposal, stampClusterTime } from "@keelson/etcd";
+import { must, text, utf8 } from "@keelson/base";
 import type { RaftStatus } from "@keelson/replication";
 import { createVirtualClock, MemoryStorage, silentTelemetry } from "@keelson/sim";
 import { expect, test, vi } from "vitest";
+import { storageWithDamagedValue } from "../../test/damaged-storage.ts";
 import { DamagedDatabase } from "./damaged-database.ts";
 import type { RepairParts } from "./repair-parts.ts";
-
-async function storageWithDamagedValue(): Promise<MemoryStorage> {
-  const storage = new MemoryStorage();
-  const state = createStoreState({ storage });
-  for (const [i, name] of ["damaged", "sound"].entries()) {
-    const payload = stampClusterTime(encodeProposal({ put: { key: utf8(name), value: utf8(name.repeat(1_000)) } }), 0);
-    state.applyBatch([{ index: logIndex(i + 1), term: term(1), payload }]);
-  }
-  await state.flush();
-  storage.crash(createPrng("restart"));
-  storage.files.flip(must(storage.files.list()[0], "the values are in a file"), 100, 0);
-  return storage;
-}
 
 test("its sound values stay available until a fetch has failed after the offer", async () => {
   const storages = [await storageWithDamagedValue(), new MemoryStorage()];
