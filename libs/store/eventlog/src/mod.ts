@@ -4,7 +4,7 @@ export { EventFollower } from "./follower.ts";
 export type { FollowerEffect } from "./follower-effects.ts";
 export { wholeLog } from "./follower-effects.ts";
 export { eventLogLimits } from "./limits.ts";
-export type { PublisherSource } from "./publisher-source.ts";
+export type { PublishedRevision, PublisherSource } from "./publisher-source.ts";
 export type { PublisherEffect } from "./publisher.ts";
 export { EventPublisher } from "./publisher.ts";
 export { parseStreamDescription } from "./stream-identity.ts";

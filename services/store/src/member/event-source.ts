@@ -1,6 +1,7 @@
 // What the event log's publisher reads from the store: applied revisions in the form that goes on the wire, and
 // whether this member may publish.
 import type { StoreState } from "@keelson/etcd";
+import type { PublishedRevision } from "@keelson/eventlog";
 import type { EventSource } from "@keelson/eventlog-loops";
 import type { StoredRevision } from "@keelson/mvcc";
 import type { RaftGroup } from "@keelson/replication";
@@ -65,8 +66,6 @@ export function createEventSource(
     },
   };
 }
-
-type PublishedRevision = NonNullable<ReturnType<EventSource["readRevision"]>>;
 
 /** Reads no previous values, which the event log does not carry. */
 function withEvents(stored: StoredRevision): PublishedRevision {
