@@ -44,6 +44,8 @@ const apiServerMbMax = 200;
  * absolute bound instead.
  */
 const natsMbMax = 96;
+/** Prometheus keeps every series of the last two to three hours in memory, so its bound follows the number of pods. */
+const metricsDatabaseMbMax = 96 + Math.ceil(rounds / 10);
 const settleMs = 120_000;
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -101,13 +103,15 @@ async function age(): Promise<readonly string[]> {
     const row = [done, (performance.now() - startedMs) / 1_000, figures.get("files") ?? 0, ...means.values()];
     say(row.map((figure) => figure.toFixed(0).padStart(5)).join(" "));
   }
-  const natsServers = status.processes.filter(({ kind }) => kind === "nats" || kind === "log-store");
-  const natsFigures = natsServers.map(({ name }) => `${name} MB`);
-  const grown = compareHalves(footprints, new Set(natsFigures));
+  const bounds = new Map<string, number>();
+  for (const { kind, name } of status.processes) {
+    if (kind === "nats" || kind === "log-store") bounds.set(name, natsMbMax);
+    if (kind === "metrics-database") bounds.set(name, metricsDatabaseMbMax);
+  }
+  const grown = compareHalves(footprints, new Set([...bounds.keys()].map((name) => `${name} MB`)));
   let left: readonly string[] = [];
   await becomes(async () => (left = leftovers(before, await takeCensus(cluster))).length === 0, settleMs);
-  const bounds = new Map([["apiserver-1", apiServerMbMax]]);
-  for (const { name } of natsServers) bounds.set(name, natsMbMax);
+  bounds.set("apiserver-1", apiServerMbMax);
   const tooLarge = [...bounds].flatMap(([name, mbMax]) => {
     const line = `${name} reached ${Math.round(memory.peakMb(name))} MB; its bound is ${mbMax} MB`;
     say(`     ${line}`);
