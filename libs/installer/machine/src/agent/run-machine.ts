@@ -150,13 +150,13 @@ class Agent {
   #halted: string | undefined;
 
   constructor(options: AgentOptions) {
-    const { files, settings, input } = options;
+    const { files, settings, input, say } = options;
     this.#options = options;
     const reroute = (): void => {
       this.#writeRoutes();
       reloadNatsServers(this.supervisor);
     };
-    this.#apiServers = new ApiServerTracker(files, settings, reroute);
+    this.#apiServers = new ApiServerTracker({ files, settings, say, onChange: reroute });
     this.#discovery = new DiscoveryService({
       files,
       settings,

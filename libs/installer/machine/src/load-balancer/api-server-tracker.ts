@@ -13,13 +13,20 @@ import { type ApiView, type MachineSettings, peersMax } from "@keelson/lifecycle
 import { hostOf, otherHostsOf, serversIn, sharedEndpointOf } from "../api/server-addresses.ts";
 import type { MachineFiles } from "../files.ts";
 import { trustedCas } from "../pki/shared-keys.ts";
-import { ApiServers } from "./api-servers.ts";
+import { ApiServers, type ApiServersOptions } from "./api-servers.ts";
 import { askApiServers } from "./ask-api-server.ts";
 
 const retryMs = 2_000;
 const rememberedMax = 9;
 const namespace = "default";
 const fieldSelector = "metadata.name=kubernetes";
+
+type TrackerOptions = Pick<ApiServersOptions, "say"> & {
+  readonly files: MachineFiles;
+  readonly settings: MachineSettings;
+  /** The API has named other servers. */
+  readonly onChange: () => void;
+};
 
 export class ApiServerTracker implements ApiView {
   readonly servers: ApiServers;
@@ -29,13 +36,12 @@ export class ApiServerTracker implements ApiView {
   #isUnreachable = false;
   #isClosed = false;
 
-  /** `onChange`: the API has named other servers. */
-  constructor(files: MachineFiles, settings: MachineSettings, onChange: () => void) {
+  constructor({ files, settings, say, onChange }: TrackerOptions) {
     this.#files = files;
     this.#settings = settings;
     this.#onChange = onChange;
     const ask = askApiServers(() => trustedCas(files));
-    this.servers = new ApiServers(ask, settings.address, knownApiServers(files, settings));
+    this.servers = new ApiServers({ ask, own: settings.address, say }, knownApiServers(files, settings));
   }
 
   get hosts(): readonly string[] {

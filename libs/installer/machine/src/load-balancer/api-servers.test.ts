@@ -9,27 +9,26 @@ import type { AskHealth, Health } from "./ask-api-server.ts";
 /** The first server answers with `answers`, then with the last of them again; the others always with `others`. */
 function serversThat(answers: readonly Health[], others: Health, othersMs = 0) {
   let asked = 0;
-  const servers = new ApiServers(
-    async ({ host }) => {
-      if (host === "10.0.0.1") return answers[Math.min(asked++, answers.length - 1)] ?? "gone";
-      await new Promise((resolve) => setTimeout(resolve, othersMs));
-      return others;
-    },
-    "10.0.0.1",
-    ["10.0.0.1:6443", "10.0.0.2:6443", "10.0.0.3:6443"],
-  );
+  const ask: AskHealth = async ({ host }) => {
+    if (host === "10.0.0.1") return answers[Math.min(asked++, answers.length - 1)] ?? "gone";
+    await new Promise((resolve) => setTimeout(resolve, othersMs));
+    return others;
+  };
+  const say = vi.fn<(text: string) => void>();
+  const servers = new ApiServers({ ask, own: "10.0.0.1", say }, ["10.0.0.1:6443", "10.0.0.2:6443", "10.0.0.3:6443"]);
   const cut = vi.fn<() => void>();
   const sockets = { client: new EventEmitter(), upstream: new EventEmitter() };
   const [first] = servers.backends();
   first?.onConnection?.({ ...sockets, cut } as unknown as Relayed);
   first?.onRefusal?.();
-  return { cut, first, asked: () => asked };
+  return { cut, say, first, asked: () => asked };
 }
 
 test("who is gone is left at once", async () => {
-  const { cut, first, asked } = serversThat(["gone"], "ready");
+  const { cut, say, first, asked } = serversThat(["gone"], "ready");
   await vi.waitFor(() => expect(cut).toHaveBeenCalled());
   expect([asked(), first?.healthy()]).toEqual([1, false]);
+  expect(say).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("10.0.0.1:6443 cannot be reached"));
 });
 
 test("failover does not wait for a third server that hangs", async () => {
@@ -40,7 +39,8 @@ test("failover does not wait for a third server that hangs", async () => {
     "10.0.0.3": "ready",
   };
   const addresses = Object.keys(answers).map((host) => `${host}:6443`);
-  const [first] = new ApiServers(async ({ host }) => answers[host] ?? "gone", "10.0.0.9", addresses).backends();
+  const ask: AskHealth = async ({ host }) => answers[host] ?? "gone";
+  const [first] = new ApiServers({ ask, own: "10.0.0.9", say: () => undefined }, addresses).backends();
   first?.onRefusal?.();
   await vi.waitFor(() => expect(first?.healthy()).toBe(false));
 });
@@ -51,6 +51,7 @@ test("who lags keeps its connections until it was asked three times", async () =
   await vi.waitFor(() => expect(lost.cut).toHaveBeenCalled(), 5_000);
   expect([lost.asked(), late.asked()]).toEqual([3, 3]);
   expect(late.cut).not.toHaveBeenCalled();
+  expect(lost.say).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("has failed 3 health checks in a row"));
   expect([lost.first?.healthy(), late.first?.healthy()]).toEqual([false, true]);
 });
 
@@ -72,7 +73,7 @@ function serversOnFakeTime() {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const ask = vi.fn<AskHealth>(async ({ host }) => (["10.0.0.1", "10.0.0.2"].includes(host) ? "ready" : "gone"));
-  return { ask, servers: new ApiServers(ask, "10.0.0.9", ["10.0.0.1:6443"]) };
+  return { ask, servers: new ApiServers({ ask, own: "10.0.0.9", say: () => undefined }, ["10.0.0.1:6443"]) };
 }
 
 test("a remembered server is healthy only once it has passed a health check", async () => {

@@ -38,19 +38,29 @@ type OpenConnection = {
   backoffMs: number;
 };
 
+export type ApiServersOptions = {
+  readonly ask: AskHealth;
+  /** The host of the local API server. It is preferred, so that losing another machine loses no local request. */
+  readonly own: string;
+  /** Told why connections are closed, since their clients only see that they end. */
+  readonly say: (text: string) => void;
+};
+
+/** `stuck`: it stays unwell while others respond quickly. */
+type Verdict = Health | "stuck";
+
 export class ApiServers {
   readonly #ask: AskHealth;
+  readonly #say: (text: string) => void;
   readonly #own: string;
   readonly #servers = new Map<string, KnownServer>();
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
   #isCutOff = false;
 
-  /**
-   * `own`: the host of the local API server. It is preferred, so that losing another machine loses no local request.
-   */
-  constructor(ask: AskHealth, own: string, addresses: readonly string[]) {
+  constructor({ ask, own, say }: ApiServersOptions, addresses: readonly string[]) {
     this.#ask = ask;
+    this.#say = say;
     this.#own = own;
     this.set(addresses);
   }
@@ -145,18 +155,21 @@ export class ApiServers {
       server.isDown = false;
       this.#isCutOff = false;
       for (const open of server.connections) postponeCheck(open);
-    } else if (health === "gone") {
-      server.isDown = true;
-      for (const { cut } of server.connections) cut();
-    }
+    } else if (health !== "unwell") this.#leave(server, health);
     if (server.isDown) server.nextProbe = setTimeout(() => void this.#checkHealth(server), downProbeMs).unref();
   }
 
-  /**
-   * Also `gone` when it stays unhealthy while others respond quickly. If none responds, this machine is slow or
-   * partitioned.
-   */
-  async #healthOf(server: KnownServer): Promise<Health> {
+  #leave(server: KnownServer, verdict: "gone" | "stuck"): void {
+    const { connections, host, port } = server;
+    server.isDown = true;
+    if (connections.size === 0) return;
+    const cause = verdict === "gone" ? "cannot be reached" : `has failed ${probesMax} health checks in a row`;
+    this.#say(`the API server at ${host}:${port} ${cause}; closing its connections, so that clients use another`);
+    for (const { cut } of connections) cut();
+  }
+
+  /** Never worse than `unwell` if no other server responds: then this machine is slow or partitioned. */
+  async #healthOf(server: KnownServer): Promise<Verdict> {
     const others = [...this.#servers.values()].filter((other) => other !== server);
     for (let probes = 1; ; probes++) {
       const soonest = this.#msUntilOneIsReady(others);
@@ -165,7 +178,8 @@ export class ApiServers {
       const soonestMs = await soonest;
       if (health === "gone") this.#isCutOff = soonestMs === Number.POSITIVE_INFINITY;
       if (soonestMs > (health === "gone" ? Number.MAX_VALUE : quickMs)) return "unwell";
-      if (health === "gone" || probes === probesMax) return "gone";
+      if (health === "gone") return health;
+      if (probes === probesMax) return "stuck";
       await new Promise((resolve) => setTimeout(resolve, probeIntervalMs).unref());
     }
   }
