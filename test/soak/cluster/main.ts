@@ -44,7 +44,7 @@ const apiServerMbMax = 200;
  * absolute bound instead.
  */
 const natsMbMax = 96;
-/** Prometheus keeps every series of the last two to three hours in memory, so its bound follows the number of pods. */
+/** Prometheus keeps every series of the last two to three hours in memory, also those of each round's deleted CRD and pod. */
 const metricsDatabaseMbMax = 96 + Math.ceil(rounds / 10);
 const settleMs = 120_000;
 
@@ -127,20 +127,23 @@ async function age(): Promise<readonly string[]> {
 }
 
 /**
- * Prints each figure at the middle and at the end, as means over a fifth of the run. Returns those that have grown, except the
- * `bounded` ones.
+ * Prints each figure in the first half and at the end, as means over a fifth of the run. Returns those that have grown, except
+ * the `bounded` ones. Memory rises and falls for minutes with the garbage collector's pacing, so its highest mean of the first
+ * half counts. With a leak, that is the one at the middle, as for the other figures.
  */
 function compareHalves(footprints: readonly Footprint[], bounded: ReadonlySet<string>): readonly string[] {
   const width = Math.ceil(footprints.length / 5);
   const meanUpTo = (end: number, name: string): number =>
     footprints.slice(end - width, end).reduce((sum, { figures }) => sum + (figures.get(name) ?? 0), 0) / width;
+  const half = Math.ceil(footprints.length / 2);
   return [...(footprints[0]?.figures.keys() ?? [])].flatMap((name) => {
-    const middle = meanUpTo(Math.ceil(footprints.length / 2), name);
+    const means = Array.from({ length: half - width + 1 }, (_, i) => meanUpTo(width + i, name));
+    const before = name.endsWith(" MB") ? Math.max(...means) : meanUpTo(half, name);
     const last = meanUpTo(footprints.length, name);
-    const line = `${name}: ${middle.toFixed(1)} to ${last.toFixed(1)}`;
+    const line = `${name}: ${before.toFixed(1)} to ${last.toFixed(1)}`;
     say(`     ${line}`);
     if (bounded.has(name)) return [];
     const slack = name.endsWith(" descriptors") ? descriptorsSlack : 0;
-    return last - middle > Math.max(slack, middle * growthMax) ? [line] : [];
+    return last - before > Math.max(slack, before * growthMax) ? [line] : [];
   });
 }
