@@ -55,6 +55,30 @@ test("who lags keeps its connections until it was asked three times", async () =
   expect([lost.first?.healthy(), late.first?.healthy()]).toEqual([false, true]);
 });
 
+test("a server that passes its checks late keeps its connections, until it stops passing them", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  let isWorking = true;
+  const ask: AskHealth = async ({ host }, onLateReady) => {
+    if (host !== "10.0.0.1") return "ready";
+    if (isWorking) setTimeout(() => onLateReady?.(), 2_000);
+    await new Promise((resolve) => setTimeout(resolve, 1_000));
+    return "unwell";
+  };
+  const [first] = new ApiServers({ ask, own: "10.0.0.1", say: () => undefined }, [
+    "10.0.0.1:6443",
+    "10.0.0.2:6443",
+  ]).backends();
+  const cut = vi.fn<() => void>();
+  first?.onConnection?.({ client: new EventEmitter(), upstream: new EventEmitter(), cut } as unknown as Relayed);
+  first?.onRefusal?.();
+  await vi.advanceTimersByTimeAsync(30_000);
+  expect([first?.healthy(), cut.mock.calls.length]).toEqual([false, 0]);
+  isWorking = false;
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(cut).toHaveBeenCalled();
+});
+
 test("who lags is not left for others that lag", async () => {
   const { cut, asked } = serversThat(["unwell"], "ready", 300);
   await new Promise((resolve) => setTimeout(resolve, 400));

@@ -1,6 +1,7 @@
 // The API servers as backends of this machine's load balancer. Health checking is passive: a server is probed only when
 // a client has been waiting for its response. If it is down and another server is up, its connections are closed so
-// that clients fail over immediately.
+// that clients fail over immediately. One that is only slow gets no new connections, but keeps its open ones: their clients
+// would not learn the outcome of their writes.
 import { nextBackoffMs } from "@keelson/base";
 import type { Backend, Relayed } from "@keelson/supervisor";
 import { hostOf } from "../api/server-addresses.ts";
@@ -28,6 +29,8 @@ type KnownServer = {
   readonly connections: Set<OpenConnection>;
   isDown: boolean;
   isProbing: boolean;
+  /** Whether it has passed a health check too late, since the current probes began. */
+  hasPassedLate: boolean;
   nextProbe?: NodeJS.Timeout;
 };
 
@@ -46,8 +49,8 @@ export type ApiServersOptions = {
   readonly say: (text: string) => void;
 };
 
-/** `stuck`: it stays unwell while others respond quickly. */
-type Verdict = Health | "stuck";
+/** A server that stays unwell while others respond quickly is `slow` if it passes a check late, and otherwise `stuck`. */
+type Verdict = Health | "slow" | "stuck";
 
 export class ApiServers {
   readonly #ask: AskHealth;
@@ -155,7 +158,8 @@ export class ApiServers {
       server.isDown = false;
       this.#isCutOff = false;
       for (const open of server.connections) postponeCheck(open);
-    } else if (health !== "unwell") this.#leave(server, health);
+    } else if (health === "slow") server.isDown = true;
+    else if (health !== "unwell") this.#leave(server, health);
     if (server.isDown) server.nextProbe = setTimeout(() => void this.#checkHealth(server), downProbeMs).unref();
   }
 
@@ -171,15 +175,16 @@ export class ApiServers {
   /** Never worse than `unwell` if no other server responds: then this machine is slow or partitioned. */
   async #healthOf(server: KnownServer): Promise<Verdict> {
     const others = [...this.#servers.values()].filter((other) => other !== server);
+    server.hasPassedLate = false;
     for (let probes = 1; ; probes++) {
       const soonest = this.#msUntilOneIsReady(others);
-      const health = await this.#ask(server);
+      const health = await this.#ask(server, () => void (server.hasPassedLate = true));
       if (health === "ready") return health;
       const soonestMs = await soonest;
       if (health === "gone") this.#isCutOff = soonestMs === Number.POSITIVE_INFINITY;
       if (soonestMs > (health === "gone" ? Number.MAX_VALUE : quickMs)) return "unwell";
       if (health === "gone") return health;
-      if (probes === probesMax) return "stuck";
+      if (probes === probesMax) return server.hasPassedLate ? "slow" : "stuck";
       await new Promise((resolve) => setTimeout(resolve, probeIntervalMs).unref());
     }
   }
@@ -197,7 +202,7 @@ export class ApiServers {
 
 function serverAt(address: string): KnownServer {
   const port = Number(address.slice(address.lastIndexOf(":") + 1));
-  return { host: hostOf(address), port, connections: new Set(), isDown: false, isProbing: false };
+  return { host: hostOf(address), port, connections: new Set(), isDown: false, isProbing: false, hasPassedLate: false };
 }
 
 function postponeCheck(open: OpenConnection): void {

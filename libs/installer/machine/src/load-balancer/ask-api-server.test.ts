@@ -1,7 +1,8 @@
 // Proves that a server that is not ready is distinguished from an unreachable machine.
+import { once } from "node:events";
 import { createServer as createTcpServer, type Server } from "node:net";
 import { createServer } from "node:https";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, test, vi } from "vitest";
 import { createCa, issueCertificate } from "@keelson/pki";
 import { askApiServers } from "./ask-api-server.ts";
 
@@ -32,6 +33,19 @@ test.each([
     response.writeHead(status).end(),
   );
   expect(await ask({ host: "127.0.0.1", port: await listen(server) })).toBe(health);
+});
+
+test.each([
+  [200, 1],
+  [500, 0],
+])("a late answer %d is unwell, and is reported as ready %d times", async (status, times) => {
+  const server = createServer({ cert: leaf.certificate, key: leaf.key });
+  const [requested, onLateReady] = [once(server, "request"), vi.fn<() => void>()];
+  expect(await ask({ host: "127.0.0.1", port: await listen(server) }, onLateReady)).toBe("unwell");
+  const [request, response] = await requested;
+  response.writeHead(status).end();
+  await once(request.socket, "close");
+  await vi.waitFor(() => expect(onLateReady).toHaveBeenCalledTimes(times));
 });
 
 test("a server that accepts connections but does not respond is unwell; a closed port is gone", async () => {
