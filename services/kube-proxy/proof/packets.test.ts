@@ -175,6 +175,7 @@ describe.skipIf(reason !== undefined)(`a service on iptables${reason === undefin
       "-A KEELSON-POD-FORWARD -s 10.200.0.0/16 -j ACCEPT",
     ];
     for (const rule of agents) await programs.run("iptables", rule.split(" "));
+    forwarder.begin(undefined); // the last test has removed its rules
     forwarder.replace("default/web", forwardsOf(service({}), [sliceOf(["far"])], { name: "node", zone: undefined }));
     await forwarder.write();
     expect(await forwarder.check()).toBe(true);

@@ -1,5 +1,5 @@
-// Writes the Service rules with iptables-restore. Each write replaces all of the proxy's chains in a table and leaves
-// other rules alone.
+// Writes the Service rules with iptables-restore. A write replaces all of the proxy's chains in each table that has changed,
+// and leaves other rules alone. A table is read only if its state is unknown, because a failover waits for every program.
 import { AppError } from "@keelson/base";
 import {
   iptablesHooks,
@@ -20,12 +20,23 @@ const families = [
 ] as const;
 
 type Family = (typeof families)[number];
+type Table = (typeof tables)[number];
+
+/** The proxy's chains in a table, and their rules as lines of iptables-restore. */
+type Contents = { readonly chains: readonly string[]; readonly rules: readonly string[] };
+/** The proxy's chains that the kernel has in a table, and the hooks that it lacks. */
+type Present = { readonly chains: readonly string[]; readonly missingHooks: readonly string[] };
+type Change = { readonly table: Table; readonly present: Present; readonly wanted: Contents | undefined };
 
 export class IptablesFilter implements Forwarder {
   readonly mode = "iptables";
   readonly #programs: Programs;
   readonly #options: Omit<RuleOptions, "nodePortCidrs">;
   readonly #services = new Map<string, readonly Forward[]>();
+  /** By family and table, as last written. A table is missing after a failed write or check. */
+  readonly #known = new Map<string, Contents>();
+  /** IPv4 may have those of an earlier proxy. IPv6 is left alone until it is used, because a node may lack its tables. */
+  readonly #familiesWithRules = new Set<Family["family"]>([4]);
   #nodePortCidrs: RuleOptions["nodePortCidrs"];
   #isWritten = false;
 
@@ -37,6 +48,7 @@ export class IptablesFilter implements Forwarder {
   begin(nodePortCidrs: RuleOptions["nodePortCidrs"]): void {
     this.#nodePortCidrs = nodePortCidrs;
     this.#services.clear();
+    this.#known.clear();
     this.#isWritten = false;
   }
 
@@ -50,14 +62,22 @@ export class IptablesFilter implements Forwarder {
     if (this.#isWritten) return;
     for (const one of families) {
       const wanted = this.#wanted(one);
-      // Nodes without IPv6 have no tables for it either.
-      if (wanted !== undefined || one.family === 4) await restore(this.#programs, one, wanted);
+      if (wanted !== undefined) this.#familiesWithRules.add(one.family);
+      if (!this.#familiesWithRules.has(one.family)) continue;
+      for (const table of tables) await this.#writeTable(one, table, wanted && contentsOf(wanted[table]));
+      if (wanted === undefined) this.#familiesWithRules.delete(one.family);
     }
     this.#isWritten = true;
   }
 
   async check(isOutdated?: () => boolean): Promise<boolean> {
-    if (!this.#isWritten) return false;
+    if (this.#isWritten && (await this.#isIntact(isOutdated))) return true;
+    this.#isWritten = false;
+    this.#known.clear();
+    return false;
+  }
+
+  async #isIntact(isOutdated: (() => boolean) | undefined): Promise<boolean> {
     for (const one of families) {
       const wanted = this.#wanted(one);
       for (const table of wanted === undefined ? [] : tables) {
@@ -65,11 +85,23 @@ export class IptablesFilter implements Forwarder {
         if (isOutdated?.() === true) return true;
         const count = [...(wanted?.[table].values() ?? [])].reduce((sum, rules) => sum + rules.length, 0);
         const own = ownChains(present, /^-A (\S+)/).length;
-        this.#isWritten = own === count && missingHooks(present, table).length === 0;
-        if (!this.#isWritten) return false;
+        if (own !== count || missingHooks(present, table).length > 0) return false;
       }
     }
     return true;
+  }
+
+  async #writeTable(one: Family, table: Table, wanted: Contents | undefined): Promise<void> {
+    const key = `${one.family} ${table}`;
+    const known = this.#known.get(key);
+    if (known !== undefined && JSON.stringify(known) === JSON.stringify(wanted)) return;
+    this.#known.delete(key);
+    const present =
+      known === undefined || wanted === undefined
+        ? await inspect(this.#programs, one, table)
+        : { chains: known.chains, missingHooks: [] };
+    await restore(this.#programs, one, { table, present, wanted });
+    if (wanted !== undefined) this.#known.set(key, wanted);
   }
 
   /** Undefined when the family is not in use. */
@@ -84,44 +116,48 @@ export class IptablesFilter implements Forwarder {
 export async function removeIptables(programs: Programs): Promise<void> {
   for (const one of families) {
     try {
-      await restore(programs, one, undefined);
+      for (const table of tables)
+        await restore(programs, one, { table, present: await inspect(programs, one, table), wanted: undefined });
     } catch (error) {
       if (!(error instanceof AppError)) throw error; // if it cannot be written, it holds no old rules
     }
   }
 }
 
-async function restore(programs: Programs, one: Family, wanted: IptablesTables | undefined): Promise<void> {
-  for (const table of tables) {
-    const present = await save(programs, one, table);
-    const chains = wanted?.[table] ?? new Map<string, readonly string[]>();
-    const old = ownChains(present, /^:(\S+)/);
-    const gone = old.filter((name) => !chains.has(name));
-    const missing = missingHooks(present, table);
-    const hooks =
-      wanted === undefined
-        ? iptablesHooks[table].filter((hook) => !missing.includes(hook)).map((hook) => `-D ${hook}`)
-        : missing.map((hook) => `-I ${hook}`);
-    if (wanted === undefined && old.length === 0 && hooks.length === 0) continue;
-    const input = [
-      `*${table}`,
-      ...[...chains.keys(), ...gone].map((name) => `:${name} - [0:0]`),
-      ...hooks,
-      ...[...chains].flatMap(([name, rules]) => rules.map((rule) => `-A ${name} ${rule}`)),
-      ...gone.map((name) => `-X ${name}`),
-      "COMMIT",
-      "",
-    ].join("\n");
-    const command = `${one.prefix}tables-restore`;
-    const { code, stderr } = await programs.run(command, ["-w", "5", "--noflush"], {
-      input,
-      timeoutMs: writeTimeoutMs,
+function contentsOf(chains: IptablesTables[Table]): Contents {
+  const lines = [...chains].flatMap(([name, rules]) => rules.map((rule) => `-A ${name} ${rule}`));
+  return { chains: [...chains.keys()], rules: lines };
+}
+
+/** Without `wanted`, it removes the proxy's chains and hooks. */
+async function restore(programs: Programs, { prefix }: Family, { table, present, wanted }: Change): Promise<void> {
+  const chains = new Set(wanted?.chains);
+  const gone = present.chains.filter((name) => !chains.has(name));
+  const hooks =
+    wanted === undefined
+      ? iptablesHooks[table].filter((hook) => !present.missingHooks.includes(hook)).map((hook) => `-D ${hook}`)
+      : present.missingHooks.map((hook) => `-I ${hook}`);
+  if (wanted === undefined && gone.length === 0 && hooks.length === 0) return;
+  const input = [
+    `*${table}`,
+    ...[...chains, ...gone].map((name) => `:${name} - [0:0]`),
+    ...hooks,
+    ...(wanted?.rules ?? []),
+    ...gone.map((name) => `-X ${name}`),
+    "COMMIT",
+    "",
+  ].join("\n");
+  const command = `${prefix}tables-restore`;
+  const { code, stderr } = await programs.run(command, ["-w", "5", "--noflush"], { input, timeoutMs: writeTimeoutMs });
+  if (code !== 0)
+    throw new AppError("proxy.refused", `${command} refused the rules: ${stderr.trim().slice(0, 500)}`, {
+      retryable: true,
     });
-    if (code !== 0)
-      throw new AppError("proxy.refused", `${command} refused the rules: ${stderr.trim().slice(0, 500)}`, {
-        retryable: true,
-      });
-  }
+}
+
+async function inspect(programs: Programs, one: Family, table: Table): Promise<Present> {
+  const lines = await save(programs, one, table);
+  return { chains: ownChains(lines, /^:(\S+)/), missingHooks: missingHooks(lines, table) };
 }
 
 async function save(programs: Programs, { prefix }: Family, table: string): Promise<readonly string[]> {
@@ -134,6 +170,6 @@ function ownChains(lines: readonly string[], pattern: RegExp): readonly string[]
   return lines.flatMap((line) => pattern.exec(line)?.[1] ?? []).filter(isServiceChain);
 }
 
-function missingHooks(present: readonly string[], table: (typeof tables)[number]): readonly string[] {
+function missingHooks(present: readonly string[], table: Table): readonly string[] {
   return iptablesHooks[table].filter((hook) => !present.includes(`-A ${hook}`));
 }
